@@ -41,8 +41,7 @@ public static class LeaseLists
             throw new ArgumentException(problem);
         // A lock may have the empty name, and the next page begins after it.
         var question = LeaseListing.Question(new NameRange(kind + prefix, after is null ? "" : kind + after, limit));
-        var listing = LeaseListing.Decode(await LeaseKeeper.Of(paxos).Calls.QueryAsync(question, isLocal: false, ct).ConfigureAwait(false))
-            ?? throw new NotAppliedException(NotAppliedReason.Forming, "A member runs a version that cannot list leases. Upgrade all members.");
+        var listing = LeaseListing.Decode(await LeaseKeeper.Of(paxos).Calls.QueryAsync(question, isLocal: false, ct).ConfigureAwait(false));
         List<LeaseListItem> items = [.. listing.Items.Select(ToItem)];
         return new LeasePage(items, listing.HasMore ? items[^1].Name : null);
 

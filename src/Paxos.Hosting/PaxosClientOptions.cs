@@ -10,7 +10,7 @@ public sealed class PaxosClientOptions
     public string? System { get; set; }
 
     /// <summary>
-    /// The members' <see cref="PaxosOptions.Cluster"/>. The app then uses only members that confirm this name, which needs release 0.3.0.
+    /// The members' <see cref="PaxosOptions.Cluster"/>. The app then uses only members that confirm this name.
     /// </summary>
     public string? Cluster { get; set; }
 

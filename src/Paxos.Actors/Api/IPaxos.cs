@@ -75,7 +75,7 @@ public interface IPaxos
     /// <param name="ct">Ends the wait, but may not prevent the retirement.</param>
     /// <exception cref="ArgumentException">The prefix or the bound is malformed.</exception>
     /// <exception cref="RetirementRefusedException">The range looks like a slip, and is not forced.</exception>
-    /// <exception cref="NotAppliedException">Nothing was retired, for example because a member runs an earlier version.</exception>
+    /// <exception cref="NotAppliedException">Nothing was retired, for example because there is no quorum.</exception>
     /// <exception cref="OutcomeUnknownException">No quorum answered in time. The range may be retired, now or later.</exception>
     Task<Decision.Retirement> RetireDecisionsAsync(
         string prefix, string? below, bool force = false, bool dryRun = false, CancellationToken ct = default);

@@ -89,11 +89,9 @@ internal sealed class CallSender(
 
     public void SendHedge(PendingCall call, SelectedMember member, TimeSpan now)
     {
-        if (RepeatFor(member, call, now) is not { } copy)
-            return;
         call.Hedge = (member.Address, now);
         var message = NewWithCalls();
-        message.Items.Add(copy);
+        message.Items.Add(Repeat(call, now));
         Send(message, member, (ulong)now.TotalMilliseconds);
     }
 
@@ -122,7 +120,7 @@ internal sealed class CallSender(
         members.Links.To(place).Tell(new Calls(question), context.Self);
     }
 
-    // Returns null if this member must not get the call.
+    // Returns null if the call must not be sent.
     private Proto.Call? CopyFor(SelectedMember member, PendingCall call, TimeSpan now)
     {
         // A write that its caller has canceled must not get another chance.
@@ -132,20 +130,14 @@ internal sealed class CallSender(
         if (call.SentTo is null)
         {
             (call.SentTo, call.FirstSentTo, call.SentAt, call.RepeatAt, call.Copies) = (member.Address, member.Address, now, null, 1);
-            call.Call.IsNumbered = call.WantsNumber && member.TakesNumbers;
             return call.Call;
         }
-        var copy = RepeatFor(member, call, now);
-        if (copy is not null)
-            (call.SentTo, call.RepeatAt) = (member.Address, null);
-        return copy;
+        (call.SentTo, call.RepeatAt) = (member.Address, null);
+        return Repeat(call, now);
     }
 
-    private Proto.Call? RepeatFor(SelectedMember member, PendingCall call, TimeSpan now)
+    private Proto.Call Repeat(PendingCall call, TimeSpan now)
     {
-        // An earlier version would ignore the number, and apply the write again.
-        if (call.Call.IsNumbered && !member.TakesNumbers)
-            return null;
         call.Copies++;
         return new Proto.Call(call.Call)
         {
@@ -156,10 +148,9 @@ internal sealed class CallSender(
 
     private void Send(Proto.Calls message, SelectedMember member, ulong nowMs)
     {
-        message.FreshUntilMs = member.ClockMs == 0 ? 0 : member.ClockMs + (ulong)Fresh.TotalMilliseconds;
+        message.FreshUntilMs = member.ClockMs + (ulong)Fresh.TotalMilliseconds;
         message.LateRepeatedWithinMs = RepeatedWithinMs;
-        if (member.TakesNumbers)
-            (message.Writer, message.EndedThrough, message.SentAfterMs) = (writer, pending.EndedThrough, member.ClockMs);
+        (message.Writer, message.EndedThrough, message.SentAfterMs) = (writer, pending.EndedThrough, member.ClockMs);
         message.Number = ++LastMessage;
         member.OnSent(LastMessage);
         message.WantsReceipt = member.Untaken >= SelectedMember.MaxUntaken

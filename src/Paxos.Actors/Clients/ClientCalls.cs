@@ -167,19 +167,15 @@ internal sealed class ClientCalls
     {
         ct.ThrowIfCancellationRequested();
         ThrowIfEnded();
-        var pending = new PendingCall(call, mayRepeat, isLimited)
-        {
-            IsRenewal = isRenewal,
-            ClusterLeft = boundTo,
-            // The other commands renew or close something, which may happen twice.
-            WantsNumber = isLimited && call.CallCase is Proto.Call.CallOneofCase.Command or Proto.Call.CallOneofCase.MachineCommand,
-        };
+        // The other commands renew or close something, which may happen twice.
+        call.IsNumbered = isLimited && call.CallCase is Proto.Call.CallOneofCase.Command or Proto.Call.CallOneofCase.MachineCommand;
+        var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal, ClusterLeft = boundTo };
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);
         await using var whenEnded = ended.UnsafeRegister(
             static pending => ((PendingCall)pending!).Fail(PaxosClientActor.GivenUp((PendingCall)pending, "the actor system ended")), pending).ConfigureAwait(false);
         var reply = await pending.Done.ConfigureAwait(false);
-        return reply.Failed is { } failed ? throw FailureOf(call, failed) : reply;
+        return reply.Failed is { } failed ? throw CallFailure.FromProto(failed) : reply;
     }
 
     private void ThrowIfEnded()
@@ -187,12 +183,6 @@ internal sealed class ClientCalls
         if (ended.IsCancellationRequested)
             throw new NotAppliedException(NotAppliedReason.NoQuorum, "This client's actor system has ended. Nothing was sent.");
     }
-
-    private static Exception FailureOf(Proto.Call call, Proto.CallFailed failed) =>
-        call.CallCase == Proto.Call.CallOneofCase.SessionCommand && !failed.HasSessions
-            ? new NotAppliedException(
-                NotAppliedReason.Forming, "A member runs a version that has no sessions for apps outside the cluster. Upgrade all members.")
-            : CallFailure.FromProto(failed);
 
     public static Value ResultOf(Proto.Reply reply) =>
         reply.OutcomeCase == Proto.Reply.OutcomeOneofCase.Result ? new Value(reply.Result.Memory) : throw NotAsked();

@@ -31,8 +31,8 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
     /// <summary>True if the first choice has a candidate, and waits for the other contacts.</summary>
     public bool IsPending => candidates.Count > 0;
 
-    /// <summary>Why the last member was ignored for its name. Null: none was, since the last one with the right name.</summary>
-    public string? WrongName { get; private set; }
+    /// <summary>Why the last member was ignored for its release or its name. Null: none was, since the last one that fits.</summary>
+    public string? WhyIgnored { get; private set; }
 
     /// <param name="hasMember">True if the client still has a member of its own cluster.</param>
     public ChosenPongs OnPong(MemberPong pong, bool hasMember)
@@ -45,7 +45,7 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
             return ChosenPongs.None;
         }
         var isForeign = cluster.IsForeign(pong.Lineage);
-        if (!isForeign && !pong.HasOtherNameThan(cluster.Name))
+        if (!isForeign && pong.Name == cluster.Name)
         {
             wait.OnOwn(pong);
             return new([pong]);
@@ -84,24 +84,27 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
         return chosen;
     }
 
-    /// <summary>The sender of this pong gets the calls. It may belong to a restore, or be the first to name its cluster.</summary>
+    /// <summary>The sender of this pong gets the calls. It may belong to a restore.</summary>
     public void OnSelected(MemberPong pong)
     {
         cluster.Use(pong.Lineage);
-        cluster.Name = pong.Content.Cluster is "" ? cluster.Name : pong.Content.Cluster;
+        cluster.Name = pong.Name;
     }
 
-    // Returns true if the member confirms the name in the settings, or if they have none.
+    // Returns true if the member is new enough, and confirms the name in the settings if they have one.
     private bool Admits(MemberPong pong)
     {
-        var theirs = pong.Content.Cluster;
-        WrongName = settings.Cluster is not { } name || name == theirs ? null
-            : theirs is "" ? $"The node at {pong.Address} does not send the name of its cluster, so it is ignored. Upgrade the members to "
-                + $"release 0.3.0 before you set paxos.client.cluster to '{name}'."
-            : $"The node at {pong.Address} belongs to another cluster, '{theirs}', and is ignored. paxos.client.cluster is '{name}'.";
-        if (WrongName is not null)
-            warn(WrongName);
-        return WrongName is null;
+        // A member of release 0.4.0 omits its lineage if it stops while it answers.
+        if (pong is { Name: not "", Content.Lineage: null })
+            return false;
+        WhyIgnored = pong.Name is ""
+            ? $"The node at {pong.Address} runs a release before 0.3.0, so it is ignored. Upgrade the members before their clients."
+            : settings.Cluster is { } name && name != pong.Name
+            ? $"The node at {pong.Address} belongs to another cluster, '{pong.Name}', and is ignored. paxos.client.cluster is '{name}'."
+            : null;
+        if (WhyIgnored is not null)
+            warn(WhyIgnored);
+        return WhyIgnored is null;
     }
 
     private ChosenPongs? TryToLeave(MemberPong stranger)
@@ -126,7 +129,7 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
               + "Set paxos.client.cluster."
             : "Correct the contacts, or set paxos.client.cluster.";
         result.Losers.ForEach(loser => WarnOfStranger(loser, $" {advice}"));
-        var lineage = result.Winners.Select(pong => pong.Lineage).FirstOrDefault(lineage => lineage is not null);
+        var lineage = result.Winners[0].Lineage;
         var hasMoved = cluster.IsForeign(lineage);
         cluster.Use(lineage);
         cluster.Name = result.Name;
@@ -137,24 +140,21 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
     private void WarnOfStranger(MemberPong pong, string advice = "") =>
         warn($"The node at {pong.Address} belongs to another cluster than the one that this app uses, and is ignored.{advice}");
 
-    // The cluster of most members wins. A member that sends no lineage fits any cluster.
+    // The cluster of most members wins.
     private static VoteResult Vote(IReadOnlyCollection<MemberPong> pongs)
     {
-        var all = pongs.Where(pong => pong.Lineage is not null).ToList();
         // A restored cluster gets the votes of its predecessor.
-        var ranking = all.Select(pong => Newest(pong).Lineage!.Value).CountBy(lineage => lineage)
-            .OrderByDescending(votes => votes.Value).ToList();
-        var fitting = pongs.Where(pong => pong.Lineage is not { } lineage || lineage == ranking[0].Key).ToList();
+        var ranking = pongs.CountBy(pong => Newest(pong).Lineage).OrderByDescending(votes => votes.Value).ToList();
+        var fitting = pongs.Where(pong => pong.Lineage == ranking[0].Key).ToList();
         // Clusters that were founded without an id differ only in their names.
-        var name = fitting.Select(pong => pong.Content.Cluster).Where(name => name is not "").CountBy(name => name)
-            .OrderByDescending(votes => votes.Value).FirstOrDefault().Key ?? "";
-        fitting.RemoveAll(pong => pong.HasOtherNameThan(name));
+        var name = fitting.CountBy(pong => pong.Name).MaxBy(votes => votes.Value).Key;
+        fitting.RemoveAll(pong => pong.Name != name);
         return new(fitting, [.. pongs.Except(fitting)], name, ranking is [var first, var second, ..] && first.Value == second.Value);
 
-        MemberPong Newest(MemberPong own) => all
-            .Where(other => other.Lineage!.Value.Succeeds(own.Lineage!.Value) && !other.HasOtherNameThan(own.Content.Cluster))
+        MemberPong Newest(MemberPong own) => pongs
+            .Where(other => other.Lineage.Succeeds(own.Lineage) && other.Name == own.Name)
             .DefaultIfEmpty(own)
-            .MaxBy(other => other.Lineage!.Value.Floor)!;
+            .MaxBy(other => other.Lineage.Floor)!;
     }
 
     private sealed record VoteResult(List<MemberPong> Winners, List<MemberPong> Losers, string Name, bool IsTie);

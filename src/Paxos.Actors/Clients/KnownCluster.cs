@@ -17,18 +17,18 @@ internal sealed class KnownCluster
     /// <summary>Why calls are not served now, or null. Any thread may read it.</summary>
     public string? Missing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = NoMember;
 
-    /// <summary>Null: no member has told it yet. Members of earlier versions never do.</summary>
+    /// <summary>Null: no member has told it yet.</summary>
     public Lineage? Lineage { get; private set; }
 
-    /// <summary>Empty: no member has told it yet. Members of release 0.2.0 and earlier never do.</summary>
+    /// <summary>Empty: no member has told it yet.</summary>
     public string Name { get; set; } = "";
 
     /// <summary>Canceled when the client leaves the cluster that it uses now. Any thread may read it.</summary>
     public CancellationToken Left => left.Token;
 
-    public bool IsForeign(Lineage? theirs) => theirs is { } other && Lineage is { } own && other != own && !other.Succeeds(own);
+    public bool IsForeign(Lineage theirs) => Lineage is { } own && theirs != own && !theirs.Succeeds(own);
 
-    public void Use(Lineage? theirs)
+    public void Use(Lineage theirs)
     {
         if (IsForeign(theirs))
         {
@@ -36,6 +36,6 @@ internal sealed class KnownCluster
             _ = left.CancelAsync();
             left = new CancellationTokenSource();
         }
-        Lineage = theirs ?? Lineage;
+        Lineage = theirs;
     }
 }

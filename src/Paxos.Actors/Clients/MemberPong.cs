@@ -11,9 +11,9 @@ internal sealed record MemberPong(Proto.Replies Content, Address Address, IActor
     /// <summary>The address to which the ping went. It may be another spelling of the member's own address.</summary>
     public Address Place { get; init; } = Address;
 
-    public Lineage? Lineage => FormationFormat.FromProto(Content.Lineage);
+    /// <remarks>Only a pong that <see cref="ClusterChoice"/> has admitted is sure to have one.</remarks>
+    public Lineage Lineage => FormationFormat.FromProto(Content.Lineage)!.Value;
 
     /// <summary>A restore under another name is a copy, such as staging, and does not replace its origin.</summary>
-    /// <param name="name">Empty: it is unknown.</param>
-    public bool HasOtherNameThan(string name) => name is not "" && Content.Cluster is not "" && Content.Cluster != name;
+    public string Name => Content.Cluster;
 }

@@ -115,7 +115,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         }
         if (message is not Flush)
             FlushSoon();
-        cluster.Missing = Home is null ? outages.Quarantines ?? choice.WrongName ?? KnownCluster.NoMember
+        cluster.Missing = Home is null ? outages.Quarantines ?? choice.WhyIgnored ?? KnownCluster.NoMember
             : Home.Leader is null ? "The cluster has no leader." : null;
     }
 
@@ -189,16 +189,16 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     // Only a pong selects a member. It has the member's clock, without which the member could not recognize a late message.
     private void OnPong(MemberPong heard)
     {
-        var (pong, address, receptionist, heardAt) = heard;
+        var (pong, address, receptionist, _) = heard;
         var named = AkkaTransport.AddressIn(Context.System, pong.Leader);
         if (Home is not null && named is not null)
             sender.SendCopies(pending.Overdue.TakeRenewals(address, Monotonic), address, receptionist);
-        if (Home is not null && Home.Address != address && (pong.Standing?.HearsQuorum ?? named is not null))
+        if (Home is not null && Home.Address != address && pong.Standing.HearsQuorum)
             sender.SendCopies(pending.Overdue.TakeDecisions(address, Monotonic), address, receptionist);
         var member = routes.Hear(address, receptionist, Monotonic);
         var before = member == Home ? member.Leader : null;
-        member.OnPong(pong, named, heardAt);
-        if (Home is null || (Home != member && Home.IsWorseThan(address, named, pong.Standing?.LeaderRound, IsSilent)))
+        member.OnPong(heard, named);
+        if (Home is null || (Home != member && Home.IsWorseThan(address, named, pong.Standing.LeaderRound, IsSilent)))
         {
             if (Home is not null)
                 Leave(Home.Address, isFailing: IsSilent || Home.Leader is null);
@@ -214,7 +214,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         retries.RepeatStranded(Monotonic);
         if (Home != member)
             return;
-        members.OnListed(pong.Standing?.Members ?? [], address);
+        members.OnListed(pong.Standing.Members, address);
         if (named == before)
             return;
         if (named is null)
@@ -286,7 +286,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private void Expire(PendingCall call)
     {
-        var problem = outages.Quarantines ?? (Home is null ? choice.WrongName ?? members.DiscoveryProblem : null);
+        var problem = outages.Quarantines ?? (Home is null ? choice.WhyIgnored ?? members.DiscoveryProblem : null);
         if (call.Refusal is { } refusal && call.SentTo is null)
             call.Complete(refusal);
         else

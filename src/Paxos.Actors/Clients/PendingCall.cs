@@ -28,9 +28,6 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <summary>Set when the client's actor takes the call.</summary>
     public ServiceRoute Route { get; set; } = null!;
 
-    /// <summary>True if the call is a write that gets a number, if its member supports that.</summary>
-    public bool WantsNumber { get; set; }
-
     public bool IsLimited => isLimited;
 
     /// <inheritdoc cref="Log.CallOptions.IsRenewal"/>

@@ -38,7 +38,7 @@ internal sealed class PendingCalls(ClientSettings settings)
         if (call.IsLimited && (limited >= settings.MaxInFlight || bytes + call.Bytes > settings.MaxInFlightBytes))
             return false;
         call.Call.Id = ++lastId;
-        if (call.WantsNumber)
+        if (call.Call.IsNumbered)
             writes.Enqueue(lastId);
         byId.Add(lastId, call);
         if (call.IsLimited)

@@ -1,8 +1,10 @@
 using Akka.Actor;
+using Akka.Event;
 using Google.Protobuf;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
@@ -121,15 +123,16 @@ internal sealed class ReceptionistActor(
         var hearsQuorum = node.Board.HasHeartbeatsOfQuorum(log, node.Self)
             && log.InForce!.Configuration.IsQuorumHeard(node.Self.Id, node.Board.Hearing.Hears);
         var services = asked.Services.Take(Services.MaxAsked).Distinct();
+        var isServing = IsServing;
         Sender.Tell(new Replies(new Proto.Replies
         {
             Caller = asked.Caller,
-            IsServing = IsServing,
+            IsServing = isServing,
             Leader = (hearsQuorum ? LeaderOf(log) : null) ?? "",
             Taken = asked.Number,
             SentTo = asked.SentTo,
             ClockMs = (ulong)node.Platform.NowMs,
-            Lineage = IsServing ? FormationFormat.ToProto(node.Board.Current.Lineage) : null,
+            Lineage = isServing ? FormationFormat.ToProto(node.Board.Current.Lineage) : null,
             Cluster = node.Settings.Cluster,
             Standing = new Proto.Standing
             {
@@ -194,8 +197,10 @@ internal sealed class ReceptionistActor(
         var box = BoxOf(Sender, calls.Caller);
         box.Open += calls.Items.Count;
         box.Taken = calls.Number;
+        if (calls.Lineage is null)
+            refusal ??= RefuseOldClient();
         // This process may have taken over the address of the caller's member.
-        if (IsServing && IsForOtherCluster(calls))
+        else if (IsServing && IsForOtherCluster(calls))
             refusal ??= new NotAppliedException(NotAppliedReason.NoQuorum, "The call has reached a member of another cluster.");
         var nowMs = (ulong)node.Platform.NowMs;
         var isLate = calls.FreshUntilMs > 0 && nowMs > calls.FreshUntilMs;
@@ -226,7 +231,16 @@ internal sealed class ReceptionistActor(
     }
 
     private bool IsForOtherCluster(Proto.Calls calls) => (calls.Cluster is not "" && calls.Cluster != node.Settings.Cluster)
-        || (FormationFormat.FromProto(calls.Lineage) is { } meant && meant != node.Board.Current.Lineage);
+        || FormationFormat.FromProto(calls.Lineage) != node.Board.Current.Lineage;
+
+    // Every old client knows this exception, shows its text, and does not repeat the call.
+    private ArgumentException RefuseOldClient()
+    {
+        const string text = "An app uses a release of Paxos that is too old for this cluster, so its calls are refused. "
+            + "Upgrade its packages to 0.4.0 or later.";
+        node.Board.Reported.Notices.Raise(NoticeTopic.DroppedMessages, Notice.OfMessage(text), Context.GetLogger());
+        return new ArgumentException(text);
+    }
 
     /// <exception cref="FormatException">This version does not know the kind of call.</exception>
     /// <exception cref="ArgumentException">The key or the command is not valid.</exception>

@@ -1,7 +1,5 @@
 using Akka.Actor;
-using Paxos.Actors.Wire;
 using Paxos.Protocol;
-using Paxos.Protocol.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -37,25 +35,19 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
 
     public TimeSpan HeardAt { get; private set; } = heardAt;
 
-    /// <summary>The member's clock in its last answer to a ping. 0: the member has an earlier version.</summary>
+    /// <summary>The member's clock in its last answer to a ping.</summary>
     public ulong ClockMs { get; private set; }
 
     /// <summary>The number of messages with calls that the member has not confirmed.</summary>
     public int Untaken => untaken.Count;
 
-    /// <summary>False if the member has an earlier version, which does not say what it serves.</summary>
-    public bool ReportsFitness => report?.Members.Count > 0;
-
-    /// <summary>Null if the member has an earlier version.</summary>
-    public Lineage? Lineage { get; private set; }
+    public Lineage Lineage { get; private set; }
 
     /// <summary>The leader that the member names, or null.</summary>
     public Address? Leader { get; private set; }
 
-    /// <summary>The round of the last leader that the member has named. 0 if the member has an earlier version.</summary>
+    /// <summary>The round of the last leader that the member has named.</summary>
     public ulong LeaderRound { get; private set; }
-
-    public bool TakesNumbers { get; private set; }
 
     public Pacing Pacing { get; } = new(MaxUntaken, MaxUntakenIfDistant);
 
@@ -79,17 +71,13 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
             untaken.Dequeue();
     }
 
-    public void OnPong(Proto.Replies pong, Address? leader, TimeSpan now)
+    public void OnPong(MemberPong pong, Address? leader)
     {
-        (ClockMs, Leader, Lineage) = (Math.Max(ClockMs, pong.ClockMs), leader, FormationFormat.FromProto(pong.Lineage));
-        if (pong.Standing is not { } standing)
-            return;
+        (ClockMs, Leader, Lineage) = (Math.Max(ClockMs, pong.Content.ClockMs), leader, pong.Lineage);
+        var (standing, now) = (pong.Content.Standing, pong.HeardAt);
         // A receipt for calls has no services.
         if (standing.Services.Count > 0)
             report = standing;
-        // A member that restores does not know the rules yet. A write without a number could never leave it for another member.
-        TakesNumbers = standing.Rules >= LogRules.Oldest
-            || (standing.Rules == 0 && FitnessFor(Services.Registers) > Proto.Fitness.Serves);
         if (leader is not null)
             LeaderRound = standing.LeaderRound;
         if (standing.AskedAtMs == 0)
@@ -104,9 +92,9 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
     /// Returns true if the client is to move to another member, which names this leader. Silence alone is no reason, because the member
     /// may be busy, and a member that is cut off may name an old leader.
     /// </summary>
-    /// <param name="round">The round of that leader. Null: the other member has an earlier version.</param>
+    /// <param name="round">The round of that leader.</param>
     /// <param name="isSilent">True if this member has missed a ping.</param>
-    public bool IsWorseThan(Address other, Address? named, ulong? round, bool isSilent)
+    public bool IsWorseThan(Address other, Address? named, ulong round, bool isSilent)
     {
         if (named is null || round < LeaderRound)
             return false;

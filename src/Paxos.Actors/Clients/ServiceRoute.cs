@@ -25,9 +25,6 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
     {
         Serves,
         Suspected,
-
-        /// <summary>A member of an earlier version, other than the home member.</summary>
-        Unreported,
         Delays,
         Refuses,
         Lacks,
@@ -56,14 +53,14 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
                 Suspect(member.Address, now);
         }
         (var favorite, winner) = (winner, null);
-        if (RankOf(home, home, now) == Rank.Serves)
+        if (RankOf(home, now) == Rank.Serves)
             return home;
         return others.Where(other => IsKnown(other, now)).Prepend(home).Prepend(present)
-            .MinBy(member => (RankOf(member, home, now), member.Address != favorite))!;
+            .MinBy(member => (RankOf(member, now), member.Address != favorite))!;
     }
 
     /// <summary>Returns true if nothing is known against the member that gets the calls.</summary>
-    public bool IsServed(SelectedMember home, TimeSpan now) => RankOf(Detour ?? home, home, now) is Rank.Serves or Rank.Unreported;
+    public bool IsServed(SelectedMember home, TimeSpan now) => RankOf(Detour ?? home, now) == Rank.Serves;
 
     public void Suspect(Address member, TimeSpan now) => suspectedUntil[member] = now + (SuspicionFactor * patience);
 
@@ -79,7 +76,7 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
     public bool IsOverdue(PendingCall call, SelectedMember member, TimeSpan now)
     {
         var limit = TimeSpan.FromTicks(Math.Max((patience + member.RoundTrip).Ticks, 2 * lastLatency.Ticks));
-        return member.ReportsFitness && now - call.SentAt >= limit && now - hedgedAt >= limit;
+        return now - call.SentAt >= limit && now - hedgedAt >= limit;
     }
 
     /// <summary>Returns the call of which this member is to get a copy, or null. Each member gets a call once.</summary>
@@ -95,17 +92,15 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
         return call;
     }
 
-    // A member of an earlier version is worth a try if it names a leader.
-    private bool IsKnown(SelectedMember member, TimeSpan now) => now - member.HeardAt <= patience
-        && (member.ReportsFitness ? member.FitnessFor(service) is not null : member.Leader is not null);
+    private bool IsKnown(SelectedMember member, TimeSpan now) => now - member.HeardAt <= patience && member.FitnessFor(service) is not null;
 
-    private Rank RankOf(SelectedMember member, SelectedMember home, TimeSpan now) => member.FitnessFor(service) switch
+    private Rank RankOf(SelectedMember member, TimeSpan now) => member.FitnessFor(service) switch
     {
         Fitness.Delays => Rank.Delays,
         Fitness.Refuses => Rank.Refuses,
         > Fitness.Refuses => Rank.Lacks,
-        _ when member.ReportsFitness && member.HasMissedPing(now, patience) => Rank.Delays,
-        _ when suspectedUntil.GetValueOrDefault(member.Address) > now => member.ReportsFitness ? Rank.Suspected : Rank.Delays,
-        _ => member.ReportsFitness || member == home ? Rank.Serves : Rank.Unreported,
+        _ when member.HasMissedPing(now, patience) => Rank.Delays,
+        _ when suspectedUntil.GetValueOrDefault(member.Address) > now => Rank.Suspected,
+        _ => Rank.Serves,
     };
 }

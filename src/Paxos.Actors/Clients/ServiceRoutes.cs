@@ -23,7 +23,7 @@ internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluste
 
     public IEnumerable<SelectedMember> Detours => All.Select(route => route.Detour).OfType<SelectedMember>().Distinct();
 
-    /// <summary>The services for a ping. It always has the registers, because their group has the log rules.</summary>
+    /// <summary>The services for a ping. It always has the registers, because a member answers without any only in a receipt.</summary>
     public IEnumerable<string> Asked => All
         .OrderBy(route => route is { Overdue: null, Detour: null })
         .ThenByDescending(route => route.UsedAt)
@@ -59,7 +59,7 @@ internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluste
     public List<Address> Lost(TimeSpan now) =>
         [.. heard.Values.Where(member => now - member.HeardAt > settings.SilentAfter || !IsOwn(member)).Select(member => member.Address)];
 
-    public bool IsOwn(SelectedMember member) => member.Lineage is null || member.Lineage == cluster.Lineage;
+    public bool IsOwn(SelectedMember member) => member.Lineage == cluster.Lineage;
 
     /// <summary>Gives the route its best member. Returns the member that the route has left, or null.</summary>
     public SelectedMember? Update(ServiceRoute route, TimeSpan now)

@@ -85,12 +85,11 @@ internal sealed class AkkaTransport : ITransport
         places[node] = new Place(link, bundler, isItsWord ? platform.NowMs : null);
     }
 
-    /// <summary>Notes the address of the sender of a heartbeat, and whether it reads bundles.</summary>
+    /// <summary>Notes the address of the sender of a heartbeat, and whether it bypasses quarantines.</summary>
     public void OnHeartbeat(NodeEnvelope heartbeat)
     {
         if (!places.TryGetValue(heartbeat.From.Id, out var place))
             return;
-        place.Bundler.IsUnderstood = heartbeat.TakesBundles;
         place.Link.Quarantine.MayBypass = ((Heartbeat)heartbeat.Message).BypassesQuarantines;
         ownAddresses[heartbeat.From.Id] = ((Heartbeat)heartbeat.Message).Address;
     }
@@ -126,7 +125,6 @@ internal sealed class AkkaTransport : ITransport
         {
             // Akka.Remote drops its queue when the connection ends.
             place.Bundler.Queue.Clear();
-            place.Bundler.IsUnderstood = false;
             place.Link.Tell(envelope, ActorRefs.NoSender);
             return;
         }

@@ -19,17 +19,13 @@ internal sealed class Bundler(Action<NodeEnvelope> send) : IRunnable
     private NodeEnvelope? first;
     private List<NodeEnvelope>? more;
     private int waitingBytes;
-    private volatile bool isUnderstood;
-
-    /// <summary>True if the last heartbeat of the node has said that it reads bundles.</summary>
-    public bool IsUnderstood { get => isUnderstood; set => isUnderstood = value; }
 
     public SendQueue Queue { get; } = new();
 
     public void Send(NodeEnvelope envelope, int bytes)
     {
-        // A heartbeat goes alone, because the node may have restarted with an older version.
-        var mayWait = isUnderstood && bytes < FlushBytes && envelope.Message is not Heartbeat;
+        // A heartbeat goes alone, so that a node that is too old to read bundles still hears it.
+        var mayWait = bytes < FlushBytes && envelope.Message is not Heartbeat;
         lock (gate)
         {
             if (!mayWait || first?.To != envelope.To)
@@ -56,7 +52,7 @@ internal sealed class Bundler(Action<NodeEnvelope> send) : IRunnable
     {
         if (first is null)
             return;
-        var bundle = first with { More = more, TakesBundles = first.Message is Heartbeat, Position = Queue.Add(waitingBytes) };
+        var bundle = first with { More = more, Position = Queue.Add(waitingBytes) };
         (first, more, waitingBytes) = (null, null, 0);
         send(bundle);
     }

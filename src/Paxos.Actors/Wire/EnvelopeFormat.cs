@@ -13,7 +13,8 @@ internal static class EnvelopeFormat
     public static Proto.Envelope ToProto(NodeEnvelope envelope)
     {
         var proto = ToPart(envelope);
-        (proto.Cluster, proto.From, proto.To, proto.TakesBundles) = (envelope.Cluster, envelope.From.ToProto(), envelope.To.ToProto(), envelope.TakesBundles);
+        (proto.Cluster, proto.From, proto.To) = (envelope.Cluster, envelope.From.ToProto(), envelope.To.ToProto());
+        proto.TakesBundles = envelope.Message is Heartbeat;
         proto.Process = envelope.Process;
         foreach (var next in envelope.More ?? [])
             proto.More.Add(ToPart(next));
@@ -29,7 +30,7 @@ internal static class EnvelopeFormat
         var (from, to) = (proto.From.FromProto(), proto.To.FromProto());
         var first = FromPart(proto, proto, from, to);
         if (proto.More.Count == 0)
-            return proto.TakesBundles ? first with { TakesBundles = true } : first;
+            return first;
         // NodeRule checks only the outer sender against the certificate, so a part's own sender must never be read.
         var more = new NodeEnvelope[proto.More.Count];
         for (var i = 0; i < more.Length; i++)

@@ -4,15 +4,15 @@ using Paxos.Protocol.Registers;
 namespace Paxos.Actors.Wire;
 
 /// <param name="Addresses">The addresses of the nodes that the sender hears. The receiver may not know where one of them has moved.</param>
-/// <param name="SentTo">The receiver's address, as the sender spells it. Empty: the sender has an earlier version.</param>
+/// <param name="SentTo">The receiver's address, as the sender spells it. Empty: the sender has none.</param>
 /// <param name="ReachedAt">
 /// The sender's address, as the receiver spelled it in its last heartbeat. Empty: the sender does not hear the receiver.
 /// </param>
-/// <param name="Protocols">The protocol of each group that the sender hosts. Null or empty: the sender has an earlier version.</param>
+/// <param name="Protocols">The protocol of each group that the sender hosts.</param>
 /// <param name="WantsAnswer">True if the sender looks for its cluster. It gets an answer even from a node that otherwise ignores it.</param>
 /// <param name="IsProbe">True if the sender does not know which node has the address.</param>
 /// <param name="IsLagging">True if the sender is a learner that has not caught up in all groups.</param>
-/// <param name="MemoryBytes">The sender's memory budget. 0: the sender has an earlier version.</param>
+/// <param name="MemoryBytes">The sender's memory budget.</param>
 /// <param name="StoredThrough">The marked position of the sender's store of decisions. Null: it has no open store.</param>
 /// <param name="RoomBytes">The sender's free space above its reserve. Null: it is unknown.</param>
 /// <param name="Removed">The receiver's incarnation, if the sender knows that an operator has removed it.</param>

@@ -23,9 +23,6 @@ public sealed record NodeEnvelope(string Cluster, GroupId Group, uint Epoch, Mem
     /// <summary>The sender's <see cref="Hello.Process"/>. 0: it is unknown.</summary>
     internal ulong Process { get; init; }
 
-    /// <summary>In a heartbeat: the sender understands <see cref="More"/>.</summary>
-    internal bool TakesBundles { get; init; }
-
     /// <summary>Only the sender's process knows it.</summary>
     internal SendQueue.Position Position { get; init; }
 }

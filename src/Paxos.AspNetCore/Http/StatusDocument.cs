@@ -125,7 +125,7 @@ internal sealed record MemberDocument(string Id, string? Incarnation, string Add
 }
 
 /// <param name="IsHeard">True if the failure detector hears the node. Elections depend on it.</param>
-/// <param name="Hears">The nodes that the node hears, if this node knows it. Null: it does not, or it has an earlier version.</param>
+/// <param name="Hears">The nodes that the node hears, if this node knows it. Null: it does not.</param>
 /// <param name="Problem">The addresses that were tried for a silent node, each with its error.</param>
 internal sealed record PeerDocument(
     string Id,

@@ -131,7 +131,6 @@ export class Nodes {
   async #askActivity(node) {
     const last = Math.max(node.samples.at(-1)?.at ?? 0, node.events?.at(-1)?.at ?? 0);
     const answer = await this.app.ask(node.address, `/v1/activity?after=${last}`);
-    // Nodes of earlier versions do not have it.
     if (!answer.ok)
       return;
     /** @type {{ samples: Sample[], events: LogLine[] | null }} */

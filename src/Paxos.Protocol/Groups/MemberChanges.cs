@@ -122,8 +122,7 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
                 Wait(request, "A change of the members is under way: try again when it is done.", now, effects);
                 break;
             case Refusal.Behind:
-                // A leader of an earlier version does not name the nodes that lag. In that case, the node that is to vote lags.
-                var lacking = refused.Lacking.Count > 0 ? string.Join(" and ", refused.Lacking) : request.Node.ToString();
+                var lacking = string.Join(" and ", refused.Lacking);
                 Wait(
                     request,
                     $"{lacking} must first catch up with the log, and run a version that supports the log's rules. Otherwise the loss of one node could "

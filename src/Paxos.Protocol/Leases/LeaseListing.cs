@@ -8,7 +8,7 @@ internal sealed record LeaseListing(IReadOnlyList<ListedLease> Items, bool HasMo
 {
     public const int MaxWaiters = 100;
 
-    // No ticket reaches this number. An earlier version takes the query for that of one lease, and its answer begins with a ticket.
+    // Begins each page. A client of release 0.4.0 checks it.
     private const ulong Mark = ulong.MaxValue;
 
     /// <summary>The prefix stands in the place of the name, so <see cref="LeaseMachine.NameIn"/> returns it for the permission check.</summary>
@@ -49,12 +49,10 @@ internal sealed record LeaseListing(IReadOnlyList<ListedLease> Items, bool HasMo
         return writer.Taken;
     }
 
-    /// <summary>Returns null if the answer comes from an older version that can't list leases.</summary>
-    public static LeaseListing? Decode(Value answer)
+    public static LeaseListing Decode(Value answer)
     {
         var reader = new CanonicalReader(answer.Bytes.Span);
-        if (reader.Number() != Mark)
-            return null;
+        reader.Number();
         var items = new List<ListedLease>();
         while (reader.Remaining > 0)
         {

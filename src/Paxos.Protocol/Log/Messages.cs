@@ -188,7 +188,7 @@ public sealed record Kept : Message
 /// <summary>Learner to acceptor. Asks for the chosen entries from this slot on.</summary>
 public sealed record Fetch(ulong From) : Message
 {
-    /// <summary>How many more pages than one the sender asks for. Earlier versions send one.</summary>
+    /// <summary>How many more pages than one the sender asks for.</summary>
     internal int MorePages { get; init; }
 
     public override string ToString() => $"Fetch({From})";

@@ -20,12 +20,6 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>The epoch of the first configuration, which has no entry in the log.</summary>
     public const uint FirstEpoch = 1;
 
-    /// <summary>The log rules that introduced <see cref="FirstRules"/>. Earlier versions would drop that field.</summary>
-    internal const ulong LowestFirstRules = 5;
-
-    /// <summary>The log rules that introduced <see cref="ClusterId"/> and <see cref="Healing"/>. Earlier versions would drop these fields.</summary>
-    internal const ulong LowestHealingRules = 6;
-
     /// <summary>The log rules that introduced <see cref="HasStore"/>. Earlier versions would drop that field.</summary>
     internal const ulong LowestStoreRules = 8;
 

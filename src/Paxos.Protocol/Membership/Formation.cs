@@ -51,7 +51,6 @@ internal sealed class Formation
         bool joins = false,
         ulong process = 0,
         ulong began = 0,
-        Func<ulong, ulong>? beganAsCountedBy = null,
         Succession succession = default,
         ulong inheritedId = 0)
     {
@@ -62,7 +61,7 @@ internal sealed class Formation
             0, voters.Select(id => new Member(id, default)), learners.Select(id => new Member(id, default)), rule);
         founding = new Founding(self, named, succession, inheritedId);
         members = new KnownMembers(self.Member);
-        witness = new JournalWitness(self, process, began, beganAsCountedBy);
+        witness = new JournalWitness(self, process, began);
         this.joins = joins || !founding.IsFounder(self.Node);
     }
 

@@ -43,8 +43,8 @@ internal sealed class Founding(Identity self, Configuration settings, Succession
         {
             Succession = succession,
             // A restored or recovered cluster sets its rules in the entry of its succession.
-            FirstRules = succession.IsNone && rules >= Configuration.LowestFirstRules ? rules : 0,
-            ClusterId = succession.IsNone ? NewId(rules) : inheritedId,
+            FirstRules = succession.IsNone ? rules : 0,
+            ClusterId = succession.IsNone ? NewId : inheritedId,
             HasStore = rules >= Configuration.LowestStoreRules,
         };
 
@@ -100,7 +100,7 @@ internal sealed class Founding(Identity self, Configuration settings, Succession
             : null;
 
     // The incarnation is random, and builds only one genesis.
-    private ulong NewId(ulong rules) => rules >= Configuration.LowestHealingRules ? (ulong)(self.Incarnation.Number & ulong.MaxValue) : 0;
+    private ulong NewId => (ulong)(self.Incarnation.Number & ulong.MaxValue);
 
     private string? WhyNotNamed(Configuration theirs, Member from) =>
         theirs.Find(self.Node) is not { } known ? text.NoMember(theirs, from)

@@ -46,7 +46,7 @@ internal sealed class Incumbents(Member self, string ownAddress, int silentAfter
     {
         var known = incumbents.TryGetValue(sender.Member.Id, out var held) && held.Last.Member == sender.Member ? held.Last : null;
         var isInPlace = isMember && (known is null ? sender.Address == storedAddress : sender.Address == known.Address);
-        // Earlier versions name no process.
+        // A node that is too old to name its process is ignored later. It must not count as a copy.
         if (!isInPlace && sender.Hello.Process != 0 && (isMember || sender.Member == self || sender.Hello.Genesis is not null))
         {
             var original = OriginalOf(sender);

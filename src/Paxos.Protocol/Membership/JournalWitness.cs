@@ -9,8 +9,7 @@ internal sealed record Shortfall(Member Witness, ulong Heard, ulong Has);
 /// </summary>
 /// <param name="process">Identifies the process. Each start has another number.</param>
 /// <param name="began">The number of events in the journal when the process started, or 0 if they are not counted.</param>
-/// <param name="beganAsCountedBy">Returns <paramref name="began"/> as an earlier process, of another version, would count it.</param>
-internal sealed class JournalWitness(Identity self, ulong process, ulong began, Func<ulong, ulong>? beganAsCountedBy)
+internal sealed class JournalWitness(Identity self, ulong process, ulong began)
 {
     private readonly Dictionary<NodeId, Heard> heard = [];
 
@@ -37,7 +36,7 @@ internal sealed class JournalWitness(Identity self, ulong process, ulong began, 
         if (hello.Heard is not { } mine || mine.Incarnation != self.Incarnation)
             return null;
         // If the peer heard the number from an earlier process, this process must have begun with at least that many events.
-        var has = mine.Process == process ? journal : beganAsCountedBy?.Invoke(mine.Process) ?? began;
+        var has = mine.Process == process ? journal : began;
         return mine.Journal > has ? new Shortfall(from, mine.Journal, has) : null;
     }
 }

@@ -15,7 +15,9 @@ public sealed class FormationTests
         Assert.All([a, b, c], node => Assert.Equal(a.Formation.Genesis, node.Formation.Genesis));
         Assert.All([a, b, c], node => Assert.Equal(
             [new Born(node.Identity), new GenesisAgreed(a.Formation.Genesis!), new Opened()], node.Journal));
-        Assert.Equal(new Configuration(1, [a.Identity.Member, b.Identity.Member, c.Identity.Member], []), a.Formation.Genesis);
+        var id = (ulong)a.Identity.Incarnation.Number;
+        Assert.Equal(
+            new Configuration(1, [a.Identity.Member, b.Identity.Member, c.Identity.Member], []) { ClusterId = id }, a.Formation.Genesis);
     }
 
     [Fact]
@@ -31,13 +33,12 @@ public sealed class FormationTests
         Assert.Equal((rule, nodes[2].Identity.Member), (genesis.Rule, Assert.Single(genesis.Learners)));
     }
 
-    // Earlier versions announce no rules (0). A node with paxos.log.newest-rules = 4 announces 4.
     [Theory]
-    [InlineData(5, 5, 5, 5)]
-    [InlineData(6, 6, 5, 5)]
-    [InlineData(5, 5, 0, 0)]
-    [InlineData(5, 4, 5, 0)]
-    [InlineData(4, 5, 5, 0)]
+    [InlineData(12, 12, 12, 12)]
+    [InlineData(13, 13, 13, 13)]
+    [InlineData(13, 13, 12, 12)]
+    [InlineData(13, 12, 13, 12)]
+    [InlineData(12, 13, 13, 12)]
     public void The_genesis_has_the_rules_that_all_founders_support(ulong first, ulong second, ulong learner, ulong expected)
     {
         FormingNode[] nodes = [.. new[] { first, second, learner }.Select((rules, i) => new FormingNode($"{"abc"[i]}", i, ["a", "b"], ["c"], rules: rules))];
@@ -52,17 +53,17 @@ public sealed class FormationTests
     [Fact]
     public void A_founder_that_goes_back_to_older_rules_takes_no_part_until_it_has_the_newer_ones_again()
     {
-        var (first, second) = (new FormingNode("a", 1, ["a", "b"], rules: 5), new FormingNode("b", 2, ["a", "b"], rules: 5));
+        var (first, second) = (new FormingNode("a", 1, ["a", "b"], rules: 13), new FormingNode("b", 2, ["a", "b"], rules: 13));
         Start([first, second]);
         Say(second, first);
         first.WriteAll();
-        second.Rules = 4;
+        second.Rules = 12;
         second.Crash();
 
         Say(first, second);
 
-        Assert.Contains("is forming with log rules 5", second.Formation.Reason, StringComparison.Ordinal);
-        second.Rules = 5;
+        Assert.Contains("is forming with log rules 13", second.Formation.Reason, StringComparison.Ordinal);
+        second.Rules = 13;
         second.Crash();
         Form(first, second);
         Assert.All([first, second], node => Assert.Equal(FormationState.Open, node.Formation.State));
@@ -549,7 +550,7 @@ public sealed class FormationTests
     {
         Form(a, b, c);
         var successor = new Member(new NodeId("c"), new Incarnation(9));
-        var genesis = new Configuration(1, [successor], []);
+        var genesis = new Configuration(1, [successor], []) { ClusterId = b.Formation.Current!.ClusterId };
 
         b.Hear(successor, new Hello(genesis, IsOpen: true, 0, null, genesis.After(b.Formation.Current)));
 

@@ -111,7 +111,7 @@ public sealed class FormationWalkTests
         {
             foreach (var node in nodes)
             {
-                (node.Searches, node.Rules) = (true, Configuration.LowestHealingRules);
+                (node.Searches, node.Rules) = (true, Protocol.Log.LogRules.Newest);
                 node.Crash();
             }
             return this;

@@ -96,7 +96,7 @@ internal sealed class OrderedCalls(IPaxos paxos)
         {
             through = await earlier.Log.RevokeAsync(earlier.Generation, CancellationToken.None).ConfigureAwait(false);
         }
-        // The member has an earlier version, or refuses such commands of this app anyway.
+        // The member does not host the state machine, or refuses such commands of this app anyway.
         catch (Exception e) when (e is ArgumentException or NotAppliedException { Reason: NotAppliedReason.Forbidden })
         {
             return;

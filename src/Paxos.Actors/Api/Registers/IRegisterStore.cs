@@ -34,7 +34,7 @@ public readonly record struct Condition(ulong? Version)
     /// <summary>The key must have none of these versions. 0 stands for an absent key.</summary>
     internal static Condition NoneOf(IEnumerable<ulong> versions) => Of([.. versions.Distinct().Order()], isComplement: true);
 
-    // A set is used only if one version cannot say the same, because a cluster with older members refuses sets.
+    // A set is used only if one version cannot say the same, because it makes the command longer.
     private static Condition Of(ImmutableArray<ulong> listed, bool isComplement) => (listed, isComplement) switch
     {
         ([], true) => None,
@@ -51,13 +51,13 @@ public sealed record RegisterItem(string Key, ulong Version, ReadOnlyMemory<byte
 {
     /// <summary>
     /// The remaining time to live as the answering node estimates it, at least 1 ms. A failover can extend it. Null: the key does not
-    /// expire, or a <c>PaxosClient</c> has asked a member of an older version.
+    /// expire.
     /// </summary>
     public TimeSpan? Ttl { get; init; }
 
     /// <summary>
     /// The session that owns the key. The key is deleted when that session ends. A write without <see cref="RegisterOptions.Session"/>
-    /// detaches the key. Null if the key has no session, or if a <c>PaxosClient</c> has read it from a member of an older version.
+    /// detaches the key. Null if the key has no session.
     /// </summary>
     public ulong? Session { get; init; }
 }

@@ -82,7 +82,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
         }
     }
 
-    // A watch begins with a stale state at a member of an earlier version, and perhaps in an app's own store.
+    // A watch of an app's own store may begin with a stale state.
     private static async Task<ulong> CurrentRevisionAsync(IRegisterStore store, string prefix, CancellationToken ct)
     {
         var context = (store as IHasContext)?.Context;

@@ -34,7 +34,7 @@ internal sealed record OpenLog(LogContext Log, IActorRef Supervisor)
     /// <summary>Asks this node, which leads the log, to let another node lead.</summary>
     public void HandTo(NodeId successor) => Supervisor.Tell(new Delivery(Log.Group.Node.Self.Id, "", new Transfer(0, successor)));
 
-    // Heartbeats name only the first group of the registers, and those of the first release name no group.
+    // Heartbeats name only the first group of the registers.
     private bool IsReady(NodeId other) => Log.Group.Node.Board.Peers.LastOf(other) is not { } peer || (!peer.IsUnready
-        && (PaxosSettings.IsRegisterGroup($"{Log.Group.Group}") || !peer.Groups.Any() || peer.Groups.Contains($"{Log.Group.Group}")));
+        && (PaxosSettings.IsRegisterGroup($"{Log.Group.Group}") || peer.Groups.Contains($"{Log.Group.Group}")));
 }

@@ -41,7 +41,6 @@ internal sealed class FormationActor : JournaledActor
             joins: node.Settings.Join || directory.HasSeenCluster,
             process: node.Process,
             began: node.Journal.Events.Began,
-            beganAsCountedBy: node.Journal.BeganAsCountedBy,
             succession: node.Succession,
             inheritedId: node.InheritedId)
         {

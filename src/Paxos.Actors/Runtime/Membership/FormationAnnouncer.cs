@@ -12,6 +12,9 @@ internal sealed class FormationAnnouncer(
     NodeContext node, Formation formation, OwnAddressCheck ownAddress, FormationReport report, IActorRef endpoint, ILoggingAdapter log)
 {
     private readonly SortedDictionary<NodeId, string> conflicts = [];
+
+    // Members that came back with a conflict. An earlier process of theirs may have been admitted.
+    private readonly HashSet<Member> ignored = [];
     private Formed? told;
     private Membership? membership;
 
@@ -22,14 +25,17 @@ internal sealed class FormationAnnouncer(
     private StoreWitness Witness => node.Board.Decisions.Witness;
 
     /// <param name="conflict">How the peer's settings contradict this node's, or null if they agree.</param>
-    public void OnSettingsCompared(NodeId peer, string? conflict)
+    public void OnSettingsCompared(Member peer, string? conflict)
     {
         if (conflict is null)
         {
-            conflicts.Remove(peer);
+            conflicts.Remove(peer.Id);
+            ignored.Remove(peer);
             return;
         }
-        conflicts[peer] = conflict;
+        conflicts[peer.Id] = conflict;
+        if (peer != node.Self && formation.Listened.Contains(peer) && ignored.Add(peer))
+            TellMembership();
         Warn(conflict);
         TellState();
     }
@@ -42,7 +48,7 @@ internal sealed class FormationAnnouncer(
         Peers.MemoryOfVoters.Follow(current, node.Self);
         var listened = formation.Listened.ToList();
         // The learner is about to refuse an older store. Until then, the peer that has revealed it must get no vote.
-        var admitted = listened.Where(peer => formation.TakesPartWith(peer) && Witness.Shortfall is null);
+        var admitted = listened.Where(peer => formation.TakesPartWith(peer) && !ignored.Contains(peer) && Witness.Shortfall is null);
         var now = new Membership(current, formation.Newest!, [.. listened], [.. admitted]);
         if (membership is { } old
             && ReferenceEquals(old.Current, now.Current)

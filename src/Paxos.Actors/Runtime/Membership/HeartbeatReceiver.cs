@@ -145,9 +145,9 @@ internal sealed class HeartbeatReceiver(
 
     private bool HasOtherSettings(Member from, Heartbeat heartbeat)
     {
-        var conflict = new SettingConflicts(node.Settings, directory.Protocols).With(from.Id, heartbeat);
+        var conflict = new SettingConflicts(node.Settings, directory.Protocols, node.OldestRules).With(from.Id, heartbeat);
         node.Board.Reported.Conflicts[from.Id] = conflict;
-        announcer.OnSettingsCompared(from.Id, conflict);
+        announcer.OnSettingsCompared(from, conflict);
         return conflict is not null;
     }
 

@@ -44,7 +44,7 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
         var (address, unanswered) = places.GetValueOrDefault(from);
         if (best != address && address is not null && !hasMoved && unanswered < 2)
             return;
-        // Earlier versions leave SentTo empty.
+        // A sender that has no address for this node cannot say where it was reached.
         var isAnswer = best != address || heartbeat.ReachedAt == address || heartbeat.SentTo is "";
         places[from] = (best, isAnswer ? 0 : unanswered);
         node.Transport.Reach(from, best, isItsWord: true);

@@ -4,12 +4,19 @@ using Paxos.Protocol;
 
 namespace Paxos.Actors.Members;
 
-/// <summary>Compares the settings that must be the same on all nodes with those in a heartbeat.</summary>
+/// <summary>Compares the log rules, and the settings that must be the same on all nodes, with those in a heartbeat.</summary>
 /// <param name="protocols">The protocol of each group that this node hosts.</param>
-internal sealed class SettingConflicts(PaxosSettings settings, IReadOnlyDictionary<string, string> protocols)
+internal sealed class SettingConflicts(PaxosSettings settings, IReadOnlyDictionary<string, string> protocols, ulong oldestRules)
 {
     /// <summary>Returns why this node ignores the other one, and what to do, or null.</summary>
-    public string? With(NodeId node, Heartbeat heartbeat) => DifferenceInGroups(node, heartbeat) ?? DifferenceInProtocols(node, heartbeat);
+    public string? With(NodeId node, Heartbeat heartbeat) =>
+        LackOfRules(node, heartbeat.Hello.Rules) ?? DifferenceInGroups(node, heartbeat) ?? DifferenceInProtocols(node, heartbeat);
+
+    // A leader writes these rules without asking. A heartbeat does not say whether the release or the setting keeps its sender below them.
+    private string? LackOfRules(NodeId node, ulong theirs) => theirs >= oldestRules ? null
+        : $"Node {node} supports only log rules {theirs}, and this node needs {oldestRules}, so it ignores that node. If that node has the "
+        + "setting paxos.log.newest-rules, remove it, and restart the node. If it runs a release before 0.2.0, stop all nodes, and start "
+        + "them with this release.";
 
     // Nodes with different numbers of groups would look for a key in different groups.
     private string? DifferenceInGroups(NodeId node, Heartbeat heartbeat) => heartbeat.RegisterGroups == settings.KeyLayout ? null
@@ -23,9 +30,7 @@ internal sealed class SettingConflicts(PaxosSettings settings, IReadOnlyDictiona
     {
         foreach (var (group, own) in protocols)
         {
-            // A node of an earlier version does not say what it hosts, but it has the group of the registers.
-            var theirs = heartbeat.Protocols?.GetValueOrDefault(group) ?? (group == GroupId.Default.ToString() ? ProtocolNames.Paxos : own);
-            if (theirs != own)
+            if (heartbeat.Protocols?.GetValueOrDefault(group) is { } theirs && theirs != own)
             {
                 return $"Node {node} uses {theirs} for the log of group '{group}', and this node uses {own}. Set paxos.protocol and "
                     + "paxos.protocols to the same values on all nodes. Until then, the two nodes ignore each other.";

@@ -102,7 +102,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
             return rooms.GetValueOrDefault(node) is not { Bytes: <= 0 };
     }
 
-    /// <param name="roomBytes">Null: the node does not know, or has an earlier version.</param>
+    /// <param name="roomBytes">Null: the node does not know.</param>
     public void Hear(NodeId node, long? roomBytes)
     {
         lock (gate)

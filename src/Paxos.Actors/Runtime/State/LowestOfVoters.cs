@@ -12,12 +12,7 @@ internal sealed class LowestOfVoters(long ownBytes)
 
     public long Bytes => Volatile.Read(ref bytes);
 
-    /// <param name="peerBytes">0: the node has an earlier version.</param>
-    public void Hear(Member peer, long peerBytes)
-    {
-        if (peerBytes > 0)
-            peers[peer] = peerBytes;
-    }
+    public void Hear(Member peer, long peerBytes) => peers[peer] = peerBytes;
 
     public void Follow(Configuration configuration, Member self)
     {

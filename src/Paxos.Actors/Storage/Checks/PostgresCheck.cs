@@ -57,9 +57,6 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     /// <summary>It fixes synchronous_commit, so that no setting of the server, the database or the role can turn that off.</summary>
     public override string PluginConnectionString => pluginConnectionString ?? Database.ConnectionString;
 
-    /// <summary>The highest ordering in the table when the node started. Orderings have gaps.</summary>
-    public ulong HighestOrdering { get; private set; }
-
     // An app may have records of its own actors in the same table.
     private string OfPaxos => $"FROM {Database.Table} WHERE {Database.Quote(Database.Columns.PersistenceId)} LIKE 'paxos/%'";
 
@@ -272,8 +269,6 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         var records = Number(
             $"SELECT sum(last)::bigint FROM (SELECT max({Database.Quote(columns.SequenceNumber)}) AS last {OfPaxos} "
             + $"GROUP BY {Database.Quote(columns.PersistenceId)}) AS actors");
-        if (IsFirstLook && records > 0)
-            HighestOrdering = Number($"SELECT max({Database.Quote(columns.Ordering)}) FROM {Database.Table}");
         Database.TimeoutSeconds = TimeoutSeconds;
         return records;
 

@@ -7,8 +7,8 @@ namespace Paxos.Actors.Storage;
 internal sealed class EventCount(ulong? start)
 {
     /// <summary>
-    /// Set in the number of each process that counts the records in PostgreSQL without gaps. Earlier versions told their peers the last
-    /// value of a sequence, which may be higher.
+    /// Set in the number of each process. Release 0.4.0 reads it as "counts the records in PostgreSQL without gaps". After a rollback, it
+    /// would otherwise compare its peers' counts with a higher number, and miss an older copy.
     /// </summary>
     public const ulong ExactProcess = 1UL << 63;
 

@@ -30,9 +30,6 @@ internal sealed class JournalInPostgres(PostgresCheck check, string plugin, ulon
         }
     }
 
-    public override ulong BeganAsCountedBy(ulong process) =>
-        (process & EventCount.ExactProcess) != 0 ? Events.Began : Math.Max(Events.Began, postgres.HighestOrdering);
-
     protected override LostRecords? FindLoss(ulong written) =>
         postgres.TakeCount() is { } found && found < written ? new LostRecords(Evidence.OwnCount, Name, written, found) : null;
 }

@@ -52,9 +52,6 @@ internal abstract class NodeJournal(string name, string plugin, ulong? events) :
     /// <inheritdoc cref="Protocol.Hello.IsCountHidden"/>
     public virtual bool IsCountHidden => false;
 
-    /// <summary>Returns the number of events at the start, as an earlier process of this node would count it.</summary>
-    public virtual ulong BeganAsCountedBy(ulong process) => Events.Began;
-
     /// <summary>Counts the events if the journal did not answer at the start, and then returns true. Call it before any write.</summary>
     public virtual bool CountLate() => false;
 

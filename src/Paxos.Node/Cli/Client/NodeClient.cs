@@ -206,8 +206,7 @@ internal sealed class NodeClient : IDisposable
     }
 
     private string? WhyForeign(string? theirs) => Cluster is null || Cluster == theirs ? null
-        : theirs is null ? "the server there does not send the name of its cluster. Upgrade the nodes to release 0.3.0 "
-          + "before you specify a cluster name"
+        : theirs is null ? "the server there does not send the name of its cluster. If it is a paxos node, upgrade it"
         : $"the node there belongs to the cluster '{theirs}', and not to '{Cluster}'";
 
     private static async Task<Answer> ReadProblemAsync(HttpResponseMessage response, bool isWrite, CancellationToken ct)

@@ -82,7 +82,7 @@ internal sealed class RegisterClient(NodeClient node)
 
     private static string? TtlOf(RegisterOptions options) => ((decimal?)options.Ttl?.Ticks / TimeSpan.TicksPerSecond)?.ToString(CultureInfo.InvariantCulture);
 
-    // A node of an earlier version would ignore these as parameters, and write anyway. It refuses a transaction.
+    // A node that is too old must refuse the write. It would ignore these as parameters, but it refuses a transaction.
     private static bool NeedsTransaction(RegisterOptions options) => options is not { Session: null, FencingToken: null };
 
     /// <param name="value">Null: the register is deleted.</param>

@@ -57,7 +57,7 @@ internal sealed class SessionRenewal(
         var code = failures.Exists(failure => failure.ExitCode == ExitCode.Unknown) ? ExitCode.Unknown
             : failures.Exists(failure => failure.ExitCode == ExitCode.Refused) ? ExitCode.Refused
             : ExitCode.Usage;
-        // A node of an earlier version calls the request invalid, while the others may serve again later.
+        // A usage error counts only if all nodes report one, because the others may serve again later.
         return (code == ExitCode.Usage ? failures.Find(failure => failure.Endpoint is not null) : null)
             ?? new Outcome(code, null, null, [.. failures.SelectMany(failure => failure.Said)]);
     }

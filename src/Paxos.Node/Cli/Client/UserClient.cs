@@ -56,19 +56,11 @@ internal sealed class UserClient(NodeClient node)
         {
             HttpStatusCode.NoContent => new Answer.Written(null),
             HttpStatusCode.Conflict or HttpStatusCode.NotFound when await NodeClient.ProblemAsync(response, token) is { } problem =>
-                RefusalOf(response, problem),
+                new Answer.NotChanged(problem.Detail),
             _ => null,
         },
         isWrite: true,
         ct);
-
-    // During a rolling upgrade, the next node may have the route.
-    private static Answer RefusalOf(HttpResponseMessage response, Problem problem) =>
-        response is { StatusCode: HttpStatusCode.NotFound, RequestMessage.RequestUri.AbsolutePath: var path }
-        && problem.Type != Problem.Absent
-        && path.Contains(UserRoutes.Permissions, StringComparison.Ordinal)
-            ? new Answer.Refused($"{problem.Detail} To set permissions, a node needs --users and a release after 0.3.0.")
-            : new Answer.NotChanged(problem.Detail);
 
     private static Uri PathOf(Uri endpoint, string name) => new(endpoint, UserRoutes.Prefix + name);
 }

@@ -123,7 +123,7 @@ internal sealed class WatchClient(
                 }
                 continue;
             }
-            // Only the last event of a prefix's reset has an id. Nodes of an older version send the id with all of them.
+            // Only the last event of a prefix's reset has an id.
             if (JsonSerializer.Deserialize(item.Data, Json.Http.RegisterDocument) is not { } register || (item.Id ?? register.Revision) is not { } revision)
                 return new Answer.Unreachable("the server there is not a paxos node");
             if (item.Event == RegisterWatch.Reset ? !cursor.Reset(revision) : revision == 0)

@@ -241,7 +241,7 @@ internal static class LockCommand
     }
 
     private static UsageException NoLocks() => new(
-        "this cluster has no locks. Upgrade all nodes to this version, and remove the setting paxos.leases = off if they have it.");
+        "this cluster has no locks. Remove the setting paxos.leases = off on all nodes.");
 
     private sealed record Job(string Program, string[] Arguments, bool AwaitsChildren);
 }

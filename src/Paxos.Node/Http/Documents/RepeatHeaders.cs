@@ -7,7 +7,6 @@ namespace Paxos.Node.Http;
 /// The headers with which a client says that another node may have a copy of its request. The log then does not apply the request if it may
 /// have forgotten the idempotency key.
 /// </summary>
-/// <remarks>Their names have no part that makes the <see cref="RequestInputs"/> of earlier versions warn.</remarks>
 internal static class RepeatHeaders
 {
     public const string IdempotencyKey = "Idempotency-Key";

@@ -20,9 +20,7 @@ internal sealed class MetricsRoute : IDisposable
     /// <param name="node">The id of this node.</param>
     public MetricsRoute(string node) => loaded = new(() => Load(node));
 
-    // Every method returns the metrics. The compatibility gate checks this.
-    public void Map(IEndpointRouteBuilder app) =>
-        AspNetCore.Http.Resource.Map(app, Path, Rule.User).GetAndHead(ScrapeAsync).Otherwise(ScrapeAsync);
+    public void Map(IEndpointRouteBuilder app) => AspNetCore.Http.Resource.Map(app, Path, Rule.User).GetAndHead(ScrapeAsync);
 
     public void Dispose()
     {

@@ -71,7 +71,7 @@ internal sealed class ClientSession(UInt128 token, LogClientOptions settings, Lo
         IsOpening = false;
         var reader = new CanonicalReader(result.Value.Bytes.Span);
         Number = reader.Number();
-        // The shorter timeout counts, because nodes of an older version ignore the timeout that the client asks for.
+        // The shorter timeout counts, because an opening under old log rules gets the default, whatever the client asks for.
         timeoutMs = Math.Min(settings.SessionTimeoutMs ?? ulong.MaxValue, (completed.Settings ?? log).SessionTimeoutMs);
         Sequence = 0;
         keepAliveFirstMs = null;

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Paxos.Protocol.Log;
 
 /// <summary>A node tells another the running digest of its replica after a slot.</summary>
-/// <param name="WantsAnswer">True: the receiver answers with its own digest after this slot. Earlier versions do not.</param>
+/// <param name="WantsAnswer">True: the receiver answers with its own digest after this slot.</param>
 internal sealed record StateDigest(ulong Slot, ulong Digest, bool WantsAnswer = false) : Message
 {
     /// <summary>The sender's <see cref="IStateMachine.StateHash"/> after this slot. Null: it has none.</summary>
@@ -34,7 +34,7 @@ internal sealed record Disagreement(EquatableArray<(NodeId Node, ulong Slot)> No
 /// </remarks>
 internal sealed class DigestComparison(NodeId self)
 {
-    /// <summary>The number of times that a node asks about one slot. Earlier versions and diverged replicas never answer.</summary>
+    /// <summary>The number of times that a node asks about one slot. A diverged replica never answers.</summary>
     public const int MaxAttempts = 5;
 
     // Reported digests are kept for this many slots, because this node may not have applied the slots yet.

@@ -116,20 +116,6 @@ public sealed class ClientFailoverSpec
     });
 
     [Fact]
-    public Task With_older_rules_a_write_without_a_key_is_not_repeated() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync("paxos.log.newest-rules = 9", setup: Setup);
-        var (client, leader) = await StartClientAsync(cluster);
-        cluster.Pause(leader);
-        var count = client.StateMachine<int, int>("count");
-        var (plain, keyed) = (count.ApplyAsync(1), count.ApplyAsync(10, "once"));
-        Assert.Equal(10, await keyed);
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => plain);
-        Assert.Equal(10, await count.ApplyAsync(0));
-        cluster.Resume(leader);
-    });
-
-    [Fact]
     public Task A_slow_leader_keeps_its_client() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(setup: Setup);

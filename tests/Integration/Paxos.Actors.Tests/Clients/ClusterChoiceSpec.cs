@@ -27,7 +27,7 @@ public sealed class ClusterChoiceSpec
 
     [Theory]
     [InlineData("psp", "", 'p', "Correct the contacts")]
-    [InlineData("soo", "", 'o', "Correct the contacts")]
+    [InlineData("oop", "", 'p', "Upgrade the members")]
     [InlineData("s-pp", "", 'p', "Correct the contacts")]
     [InlineData("ppr", "", 'r', "Correct the contacts")]
     [InlineData("spr", "", 'r', "Correct the contacts")]
@@ -105,7 +105,6 @@ public sealed class ClusterChoiceSpec
     [InlineData("sppp", "", 6, 4000)]
     [InlineData("sppp", "", 60, 12_000)]
     [InlineData("nppp", "", 6, 1500)]
-    [InlineData("sooo", "", 6, 1500)]
     [InlineData("fppp", "production", 6, 1500)]
     [InlineData("sssp", "production", 20, 25_000)]
     [InlineData("sppp", "", 3, 14_000, "akka.remote.retry-gate-closed-for = 10s")]

@@ -45,16 +45,16 @@ internal sealed class FakeMember
 
     public string Leader { get; set; } = "";
 
-    /// <summary>The clock in the answers to pings. 0: the member sends no clock.</summary>
+    /// <summary>The clock in the answers to pings.</summary>
     public ulong ClockMs { get; set; }
 
     /// <summary>The address that the member reports as the target of each ping. Empty: it reports none.</summary>
     public string ReachedAt { get; set; } = "";
 
     /// <summary>The name of its cluster. Empty: it sends none, like release 0.2.0.</summary>
-    public string Cluster { get; set; } = "";
+    public string Cluster { get; set; } = "paxos";
 
-    public Protocol.Lineage? Lineage { get; set; }
+    public Protocol.Lineage Lineage { get; set; } = new(1, 0);
 
     public bool IsServing { get; set; } = true;
 
@@ -122,11 +122,15 @@ internal sealed class FakeMember
                 replies.Leader = member.Leader;
                 replies.ClockMs = member.ClockMs;
                 replies.SentTo = member.ReachedAt;
-                (replies.Cluster, replies.Lineage) = (member.Cluster, FormationFormat.ToProto(member.Lineage));
             }
             else
             {
                 member.LastWithCalls = calls;
+            }
+            if (replies.Items.Count == 0)
+            {
+                (replies.Cluster, replies.Lineage) = (member.Cluster, FormationFormat.ToProto(member.Lineage));
+                replies.Standing = new() { Services = { calls.Services.ToDictionary(service => service, _ => Proto.Fitness.Serves) } };
             }
             if (calls.Items.Count == 0 && member.Delay > TimeSpan.Zero)
                 Context.System.Scheduler.ScheduleTellOnce(member.Delay, Sender, new Replies(replies), Self);

@@ -44,8 +44,7 @@ public sealed class PaxosClientActorSpec
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => keyed);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => unkeyed);
         await Assert.ThrowsAsync<NotAppliedException>(() => read);
-        Assert.Equal(2, b.Got.Count);
-        Assert.DoesNotContain(b.Got, call => call is { CallCase: Proto.Call.CallOneofCase.Command, IdempotencyKey: "" });
+        Assert.Equal(3, b.Got.DistinctBy(call => call.Id).Count());
         // With only one copy, the result is certain.
         await Assert.ThrowsAsync<NotAppliedException>(() => registers.WriteAsync("keyed", Blue, idempotencyKey: "k2"));
     });
@@ -90,14 +89,13 @@ public sealed class PaxosClientActorSpec
         await a.BeginAgainAsync(Succeed);
         Assert.True((await keyed).Happened);
         AssertMessagesAfter(Tick, 4);
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => unkeyed);
-        Assert.Equal("k", Assert.Single(a.Got).IdempotencyKey);
+        Assert.True((await unkeyed).Happened);
+        Assert.Equal([("k", true), ("", true)], a.Got.Select(call => (call.IdempotencyKey, call.IsNumbered)));
         Assert.True((await registers.WriteAsync("lamp", Blue)).Happened);
     });
 
     [Fact]
-    public Task Of_a_silent_member_only_what_may_be_asked_twice_is_asked_of_another_one_and_its_late_answer_counts() =>
-        VirtualTime.RunAsync(async () =>
+    public Task The_writes_of_a_silent_member_go_to_another_one_and_its_late_answer_counts() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create();
         var (a, b) = (new FakeMember(cluster, "m1"), new FakeMember(cluster, "m2"));
@@ -106,15 +104,15 @@ public sealed class PaxosClientActorSpec
         var registers = Client(cluster, [a, b]).Registers;
         await CallsGoToAsync(registers, a);
         a.Answer = _ => null;
+        b.Answer = call => call.IdempotencyKey is "" ? null : Succeed(call);
         var keyed = registers.WriteAsync("keyed", Blue, idempotencyKey: "k");
         var unkeyed = registers.WriteAsync("unkeyed", Blue);
         await GotAsync(a, 2);
         b.Clear();
         a.IsSilent = true;
         Assert.True((await keyed).Happened);
-        // a last answered just after time 0.
-        AssertMessagesAfter(SilentAfter + Tick, 4);
-        Assert.Equal("k", Assert.Single(b.Got).IdempotencyKey);
+        await VirtualTime.DelayAsync(Moment);
+        Assert.Equal(a.Got.Select(call => call.Id), b.Got.Where(call => call.IsNumbered).Select(call => call.Id).Distinct().Order());
         Assert.False(unkeyed.IsCompleted);
         a.Say([.. a.Got.Select(Succeed)]);
         Assert.True((await unkeyed).Happened);
@@ -218,17 +216,35 @@ public sealed class PaxosClientActorSpec
     });
 
     [Fact]
-    public Task Members_of_an_older_version_open_no_session() => VirtualTime.RunAsync(async () =>
+    public Task A_member_of_release_0_2_0_gets_no_call_and_the_caller_learns_why() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1") { Cluster = "" };
+
+        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => Client(cluster, [a]).Registers.WriteAsync("lamp", Blue));
+
+        Assert.Contains("runs a release before 0.3.0, so it is ignored. Upgrade the members", refused.Message, StringComparison.Ordinal);
+        Assert.Empty(a.Got);
+    });
+
+    [Fact]
+    public Task A_write_that_a_member_with_older_rules_refuses_keeps_its_number_and_names_the_setting() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create();
         var a = new FakeMember(cluster, "m1");
-        // An older version answers each call that it does not know like this.
-        var failed = new Proto.CallFailed { Failure = 1, Message = "This node does not know this kind of call." };
+        var failed = CallFailure.ToProto(new NotAppliedException(NotAppliedReason.Forming, "The rules are old."));
+        failed.RefusesNumber = true;
         a.Answer = call => new Proto.Reply { Id = call.Id, Failed = failed };
-        var machine = Client(cluster, [a]).StateMachine<string, string>("locks");
-        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => machine.OpenSessionAsync(TimeSpan.FromSeconds(10)));
-        Assert.Contains("Upgrade all members", refused.Message, StringComparison.Ordinal);
-        Assert.NotEmpty(a.Got);
+        var registers = Client(cluster, [a]).Registers;
+
+        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => registers.WriteAsync("lamp", Blue));
+
+        Assert.Contains("remove paxos.log.newest-rules", refused.Message, StringComparison.Ordinal);
+        var later = registers.WriteAsync("lamp", Blue);
+        await VirtualTime.DelayAsync(Moment);
+        a.Answer = Succeed;
+        Assert.True((await later).Happened);
+        Assert.All(a.Got, call => Assert.True(call.IsNumbered));
     });
 
     [Fact]
@@ -282,8 +298,7 @@ public sealed class PaxosClientActorSpec
         await using var cluster = Simulated.Create();
         var a = new FakeMember(cluster, "m1");
         var registers = Client(cluster, [a]).Registers;
-        // The member has sent no clock.
-        await AssertFreshUntilAsync(0);
+        await AssertFreshUntilAsync(1_125);
         a.ClockMs = 50_000;
         await UntilAsync(PingInterval + Moment);
         // 1,125 ms is the mean of ping-interval and silent-after.

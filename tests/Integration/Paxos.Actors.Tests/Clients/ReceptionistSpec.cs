@@ -71,12 +71,28 @@ public sealed class ReceptionistSpec
     });
 
     [Fact]
+    public Task The_calls_of_an_app_that_names_no_cluster_id_are_refused_as_too_old() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        using var inbox = Inbox.Create(cluster.System("a"));
+        var write = Command(new RegisterCommand.Put("lamp", Blue).Encode());
+
+        inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7, Items = { write } }));
+
+        var failed = Assert.Single(((Replies)await inbox.ReceiveAsync(TimeSpan.FromSeconds(30))).Content.Items).Failed;
+        Assert.Equal(Invalid, failed.Failure);
+        Assert.Contains("Upgrade its packages", failed.Message, StringComparison.Ordinal);
+        Assert.Contains(cluster.LogOf("a"), entry => $"{entry.Message}" == failed.Message);
+        Assert.Null(await cluster["a"].Registers.ReadAsync("lamp"));
+    });
+
+    [Fact]
     public Task Two_calls_with_one_id_are_two_calls() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1);
         using var inbox = Inbox.Create(cluster.System("a"));
         var call = new Proto.Call { Id = 1, Read = new Proto.Read { Name = "color" } };
-        inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7, Items = { call, call } }));
+        Send(inbox, cluster, new() { Caller = 7, Items = { call, call } });
         var replies = new List<Proto.Reply>();
         while (replies.Count < 2)
             replies.AddRange(((Replies)await inbox.ReceiveAsync(TimeSpan.FromSeconds(30))).Content.Items);
@@ -89,10 +105,10 @@ public sealed class ReceptionistSpec
         await using var cluster = await Simulated.StartAsync(nodes: 1);
         using var inbox = Inbox.Create(cluster.System("a"));
         var call = new Proto.Call { Id = 1, Read = new Proto.Read { Name = "color" } };
-        inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7, Number = 5, WantsReceipt = true, Items = { call } }));
+        Send(inbox, cluster, new() { Caller = 7, Number = 5, WantsReceipt = true, Items = { call } });
         Assert.Equal((5UL, 0), await TakenAsync());
         Assert.Equal((5UL, 1), await TakenAsync());
-        inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7, Number = 6, Items = { call } }));
+        Send(inbox, cluster, new() { Caller = 7, Number = 6, Items = { call } });
         Assert.Equal((6UL, 1), await TakenAsync());
         inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7, Number = 6 }));
         Assert.Equal((6UL, 0), await TakenAsync());
@@ -200,7 +216,7 @@ public sealed class ReceptionistSpec
 
         async Task<Proto.Replies> AnswerAsync(Proto.Calls calls)
         {
-            inbox.Send(Receptionist(cluster), new Calls(calls));
+            Send(inbox, cluster, calls);
             return ((Replies)await inbox.ReceiveAsync(TimeSpan.FromSeconds(30))).Content;
         }
     });
@@ -215,6 +231,12 @@ public sealed class ReceptionistSpec
 
     private static ByteString Bytes(Value value) => ByteString.CopyFrom(value.Bytes.Span);
 
+    private static void Send(Inbox inbox, SimulatedCluster cluster, Proto.Calls calls)
+    {
+        calls.Lineage = FormationFormat.ToProto(cluster["a"].Logs.Membership.State.InForce?.Configuration.Lineage ?? default(Lineage));
+        inbox.Send(Receptionist(cluster), new Calls(calls));
+    }
+
     private static ActorRefWithCell Receptionist(SimulatedCluster cluster) =>
         UserActors.Find(cluster.System("a"), ReceptionistActor.Name);
 
@@ -224,7 +246,7 @@ public sealed class ReceptionistSpec
     private static async Task<Dictionary<ulong, Proto.Reply>> AskAsync(SimulatedCluster cluster, ulong caller, params Proto.Call[] calls)
     {
         using var inbox = Inbox.Create(cluster.System("a"));
-        inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = caller, Items = { calls } }));
+        Send(inbox, cluster, new() { Caller = caller, Items = { calls } });
         var replies = new Dictionary<ulong, Proto.Reply>();
         while (replies.Count < calls.Length)
         {

@@ -1,4 +1,3 @@
-using Paxos.Actors.Exceptions;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests.Clients;
@@ -14,7 +13,7 @@ public sealed class SecondAddressSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task Calls_that_may_be_repeated_follow_a_member_to_its_other_address(bool isOwnFirst) => VirtualTime.RunAsync(async () =>
+    public Task Lost_writes_follow_a_member_to_its_other_address(bool isOwnFirst) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create();
         var member = new FakeMember(cluster, "m1");
@@ -32,7 +31,7 @@ public sealed class SecondAddressSpec
         (member.Answer, member.ReachedAt) = (FakeMember.Succeed, isOwnFirst ? other : member.Address);
 
         Assert.True((await keyed).Happened);
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => unkeyed);
-        Assert.Equal("k", Assert.Single(member.Got).IdempotencyKey);
+        Assert.True((await unkeyed).Happened);
+        Assert.Equal(["k", ""], member.Got.Select(call => call.IdempotencyKey));
     });
 }

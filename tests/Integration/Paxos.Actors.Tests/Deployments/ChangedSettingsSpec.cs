@@ -1,14 +1,14 @@
-using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests.Deployments;
 
 public sealed class ChangedSettingsSpec
 {
-    private const string OldRules = "paxos.log.newest-rules = 9\n";
+    private const ulong OldRules = 9;
 
     // A replay with this value would end the session between two commands, and refuse all later ones.
     private const string ShortSessions = "paxos.log.session-timeout = 10s\n";
@@ -62,7 +62,8 @@ public sealed class ChangedSettingsSpec
         var writes = 0;
         var app = new Release { OnWrite = () => writes++ };
         await using var cluster = await StartWithOldRulesAsync(protocol, app);
-        await cluster.RollAsync(app);
+        await cluster.UpgradeAllAsync(app.Setup);
+        await cluster.ReadyAsync();
         await cluster.RollAsync(app, ShortSessions);
 
         cluster.Join("d", ShortSessions);
@@ -79,28 +80,13 @@ public sealed class ChangedSettingsSpec
         Assert.Equal(0, writes);
     });
 
-    [Fact]
-    [Trait("Tier", "ci")]
-    public Task Under_older_log_rules_a_changed_setting_waits_with_a_warning() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await StartWithOldRulesAsync("", App);
-        await cluster.RollAsync(App, OldRules + ShortSessions);
-
-        await WriteWithPauseAsync(cluster);
-        Assert.Equal("tea, cup, tea, cup", await cluster.ItemsAsync("c"));
-        var warning = Assert.Single(cluster.LogOf("c"), entry => $"{entry.Message}".Contains("instead of", StringComparison.Ordinal));
-        Assert.IsType<Warning>(warning);
-        Assert.Equal(
-            "Node c has paxos.log.session-timeout = 10s instead of 60s. The change waits until the cluster uses log rules 10.",
-            $"{warning.Message}");
-    });
-
     [Theory]
     [InlineData(OldRules)]
-    [InlineData("")]
-    public Task A_recovery_with_other_settings_keeps_all_writes(string rules) => VirtualTime.RunAsync(async () =>
+    [InlineData(LogRules.Newest)]
+    public Task A_recovery_with_other_settings_keeps_all_writes(ulong rules) => VirtualTime.RunAsync(async () =>
     {
-        await using var old = await Simulated.StartAsync(rules, nodes: 1, App.Setup);
+        await using var old = Simulated.Create(nodes: 1, setup: App.Setup);
+        await old.FormWithRulesAsync(rules, App.Setup);
         await WriteWithPauseAsync(old);
         await old.CrashAsync("a");
         await using var next = Simulated.Create(ShortSessions, nodes: 1, App.Setup);
@@ -114,6 +100,8 @@ public sealed class ChangedSettingsSpec
     public Task A_node_refuses_a_damaged_file_and_starts_with_the_copy_of_a_peer() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartWithOldRulesAsync("", App);
+        await cluster.UpgradeAllAsync(App.Setup);
+        await cluster.ReadyAsync();
         await cluster.CrashAsync("c");
         var bytes = File.ReadAllBytes(FileOf(cluster, "c"));
         for (var at = 0; at < bytes.Length; at += 7)
@@ -142,6 +130,8 @@ public sealed class ChangedSettingsSpec
     {
         const string Advice = "copy that of a node whose settings were unchanged";
         await using var cluster = await StartWithOldRulesAsync("", App);
+        await cluster.UpgradeAllAsync(App.Setup);
+        await cluster.ReadyAsync();
         // An earlier release has no such file.
         await cluster.CrashAsync("c");
         File.Delete(FileOf(cluster, "c"));
@@ -170,9 +160,7 @@ public sealed class ChangedSettingsSpec
     private static async Task<SimulatedCluster> StartWithOldRulesAsync(string settings, Release release)
     {
         var cluster = Simulated.Create(settings, setup: release.Setup);
-        foreach (var node in cluster.Names)
-            cluster.Start(node, OldRules);
-        await cluster.ReadyAsync();
+        await cluster.FormWithRulesAsync(OldRules, release.Setup);
         await WriteWithPauseAsync(cluster);
         return cluster;
     }

@@ -114,16 +114,6 @@ public sealed class MachineVersionsSpec
         Assert.Equal("1:TEA", await cluster.ShopAt("a").ApplyAsync("1:tea"));
     });
 
-    [Fact]
-    public Task Older_log_rules_hold_every_version_back() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync("paxos.log.newest-rules = 9", setup: One.Setup);
-
-        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => cluster.ShopAt("a").ApplyAsync("1:tea"));
-        Assert.Contains("paxos.log.newest-rules", refused.Message, StringComparison.Ordinal);
-        Assert.Equal("tea", await cluster.ShopAt("a").ApplyAsync("tea"));
-    });
-
     [Theory]
     [InlineData("paxos", "entry")]
     [InlineData("raft", "entry")]

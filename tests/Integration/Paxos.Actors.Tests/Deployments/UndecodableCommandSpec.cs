@@ -52,7 +52,7 @@ public sealed class UndecodableCommandSpec
     public Task Under_older_log_rules_the_command_fails_as_it_always_did_also_in_a_later_replay() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(nodes: 1, setup: New.Setup);
-        await cluster.Start("a", "paxos.log.newest-rules = 9").ReadyAsync();
+        await cluster.FormWithRulesAsync(9, New.Setup);
         await cluster.ShopAt("a").ApplyAsync("new cup");
         await cluster.ShopAt("a").ApplyAsync("tea");
 

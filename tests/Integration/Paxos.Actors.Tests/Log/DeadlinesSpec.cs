@@ -94,10 +94,10 @@ public sealed class DeadlinesSpec
     });
 
     [Theory]
-    [InlineData("paxos", 7)]
-    public Task Only_a_users_deadline_makes_an_idle_group_write(string protocol, int rules) => VirtualTime.RunAsync(async () =>
+    [InlineData("paxos")]
+    public Task Only_a_users_deadline_makes_an_idle_group_write(string protocol) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await StartAsync(protocol, $"paxos.log.newest-rules = {rules}");
+        await using var cluster = await StartAsync(protocol);
         await cluster["a"].Registers.WriteAsync("plain", new byte[1]);
         await cluster["b"].Registers.WriteAsync("keyed", new byte[1], idempotencyKey: "once");
         Assert.Equal(0UL, await SlotsWithinAsync(TimeSpan.FromSeconds(4)));
@@ -118,10 +118,10 @@ public sealed class DeadlinesSpec
     });
 
     [Theory]
-    [InlineData("raft", 6)]
+    [InlineData("raft")]
     [Trait("Tier", "ci")]
-    public Task Only_a_users_deadline_makes_an_idle_group_write_in_more_cases(string protocol, int rules) =>
-        Only_a_users_deadline_makes_an_idle_group_write(protocol, rules);
+    public Task Only_a_users_deadline_makes_an_idle_group_write_in_more_cases(string protocol) =>
+        Only_a_users_deadline_makes_an_idle_group_write(protocol);
 
     private static Task<SimulatedCluster> StartAsync(string protocol, string settings = "", PaxosSetup? setup = null) =>
         Simulated.StartAsync($"paxos.protocol = {protocol}\npaxos.election.spread-leaders = off\n{settings}", setup: setup);

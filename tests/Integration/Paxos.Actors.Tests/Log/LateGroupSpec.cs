@@ -15,27 +15,24 @@ public sealed class LateGroupSpec
     private const string OneVoter = "paxos.members.b.roles = [learner]\npaxos.members.c.roles = [learner]\n";
 
     [Theory]
-    [InlineData("paxos", 5)]
-    [InlineData("raft", 5)]
+    [InlineData("paxos", 12)]
+    [InlineData("raft", 12)]
     [InlineData("paxos", 4)]
-    public Task A_group_begins_although_most_founders_were_replaced(string protocol, int rules) => VirtualTime.RunAsync(async () =>
+    public Task A_group_begins_although_most_founders_were_replaced(string protocol, ulong rules) => VirtualTime.RunAsync(async () =>
     {
-        var before = $"paxos.log.newest-rules = {rules}\n";
         await using var cluster = Simulated.Create($"paxos.protocol = {protocol}");
-        foreach (var node in (string[])["a", "b", "c"])
-            cluster.Start(node, before);
-        await cluster["a"].ReadyAsync();
+        await cluster.FormWithRulesAsync(rules);
         foreach (var node in (string[])["b", "c"])
         {
             await cluster.CrashAsync(node);
             cluster.Wipe(node);
-            cluster.Start(node, Simulated.Joins + before);
+            cluster.Start(node, Simulated.Joins);
             await ChangeAsync(cluster, () => cluster["a"].Members.ReplaceAsync(new NodeId(node)));
         }
         // With the old rules, the group cannot begin. It must recover when the nodes get the new ones.
         if (rules == 4)
-            await RestartAsync(cluster, Leases + before, "a", "b", "c");
-        await RestartAsync(cluster, Leases, "a", "b", "c");
+            await RestartAsync(cluster, Leases, "a", "b", "c");
+        await cluster.UpgradeAllAsync(more: Leases);
         await ServesAsync(cluster, "a", "b", "c");
         await cluster["b"].BackupAsync(Stream.Null);
     });

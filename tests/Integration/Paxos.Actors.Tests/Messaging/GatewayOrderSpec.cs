@@ -17,17 +17,19 @@ public sealed class GatewayOrderSpec
     [Trait("Tier", "ci")]
     public Task A_member_that_hangs_cannot_apply_the_calls_of_an_app_later() => VirtualTime.RunAsync(async () =>
     {
-        // With later rules, the app would repeat the calls, and not give them up.
-        await using var cluster = await Simulated.StartAsync("paxos.registers.groups = 2\npaxos.log.newest-rules = 10", setup: Setup);
+        await using var cluster = await Simulated.StartAsync("paxos.registers.groups = 2", setup: Setup);
         var app = cluster.StartApp();
         await app.Register<int>("kept/1").WriteAsync(1);
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         var gateway = cluster.System("app").ActorOf(PaxosGateway.Props(app));
         var leader = await cluster.LeaderAsync();
         cluster.Pause(leader);
+        // Otherwise the app would repeat the calls at another member, and not give them up.
+        cluster.Network.Partition(["app"], cluster.Others(leader));
 
         var senders = Writes(key: _ => null).Select(write => (Actor: new Sender(cluster.System("app")), Write: write)).ToList();
         Assert.All(await Task.WhenAll(senders.Select(sender => sender.Actor.CallAsync(gateway, sender.Write))), AssertGivenUp);
+        cluster.Network.Heal();
         foreach (var (sender, _) in senders)
             Assert.IsType<PutSuccess>(await sender.CallAsync(gateway, new Put<int>("lamp", 2)));
         cluster.Resume(leader);
@@ -85,20 +87,6 @@ public sealed class GatewayOrderSpec
         Assert.IsType<PutSuccess>(await sender.CallAsync(system.ActorOf(props), new Put<int>("lamp", 2)));
 
         await AssertNothingFollowsAsync(cluster, lamp: 2);
-    });
-
-    [Fact]
-    public Task With_earlier_rules_a_sender_goes_on_after_a_call_was_given_up() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync("paxos.log.newest-rules = 6");
-        var follower = cluster.Others(await cluster.LeaderAsync())[0];
-        await cluster[follower].Register<int>("lamp").WriteAsync(0);
-        var system = cluster.System(follower);
-        var (gateway, sender) = (system.ActorOf(PaxosGateway.Props(cluster[follower])), new Sender(system));
-        var lost = cluster.Network.Lose<Submit>(from: follower);
-        AssertGivenUp(await sender.CallAsync(gateway, new Put<int>("lamp", 1)));
-        lost.Stop();
-        Assert.IsType<PutSuccess>(await sender.CallAsync(gateway, new Put<int>("lamp", 2)));
     });
 
     private static GatewayCall[] Writes(Func<string, string?> key) =>

@@ -57,21 +57,9 @@ public sealed class RegisterHardCasesSpec
             await Record.ExceptionAsync(() => cluster[node].Registers.WriteAsync("absent", blue, exists)) is null;
     });
 
-    [Fact]
-    public Task A_set_of_versions_is_refused_while_the_log_has_older_rules() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync("paxos.log.newest-rules = 4");
-        var registers = cluster["a"].Registers;
-
-        var refusal = await Assert.ThrowsAsync<NotAppliedException>(() => registers.WriteAsync("color", "blue"u8.ToArray(), Condition.NoneOf([7])));
-
-        Assert.Contains("upgrade the members", refusal.Message, StringComparison.Ordinal);
-        Assert.True((await registers.WriteAsync("color", "blue"u8.ToArray(), Condition.OneOf([0]))).Created);
-    });
-
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
-    public Task A_new_cluster_has_at_least_rules_5_although_its_leader_never_hears_one_founder(string protocol) => VirtualTime.RunAsync(async () =>
+    public Task A_new_cluster_has_its_rules_although_its_leader_never_hears_one_founder(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(protocol);
         cluster.Network.Lose<Ping>(from: "c");

@@ -119,24 +119,11 @@ public sealed class TransactionsSpec
     });
 
     [Fact]
-    public Task The_commands_wait_for_the_upgrade_of_the_last_member_and_respect_the_quota() => VirtualTime.RunAsync(async () =>
+    public Task A_transaction_respects_the_quota() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = Simulated.Create("paxos.quota-bytes = 100000");
-        var store = cluster.Start("a").Registers;
-        cluster.Start("b");
-        cluster.Start("c", "paxos.log.newest-rules = 5");
-        await cluster.ReadyAsync();
+        await using var cluster = await Simulated.StartAsync("paxos.quota-bytes = 100000");
+        var store = cluster["a"].Registers;
         await store.PutAsync("k", One, default);
-        Func<Task>[] calls =
-        [
-            () => store.TransactAsync(new() { Then = [RegisterStep.Get("k")] }), () => store.DeletePrefixAsync("k"), () => store.OpenSessionAsync(Timeout),
-            () => store.PutAsync("k", One, new() { FencingToken = 1 }), () => cluster["a"].ListDecisionsAsync(),
-        ];
-        foreach (var call in calls)
-            Assert.Equal(NotAppliedReason.Forming, (await Assert.ThrowsAsync<NotAppliedException>(call)).Reason);
-
-        await cluster.RestartAsync("c", more: "paxos.log.newest-rules = 6");
-        await Eventually.SucceedsAsync(() => store.DeletePrefixAsync("none"));
         var large = new RegisterTransaction { Then = [RegisterStep.Delete("k"), RegisterStep.Put("large", new byte[200_000])] };
         Assert.Equal(NotAppliedReason.QuotaExceeded, (await Assert.ThrowsAsync<NotAppliedException>(() => store.TransactAsync(large))).Reason);
         Assert.Equal(1, await store.DeletePrefixAsync("k"));
@@ -145,24 +132,17 @@ public sealed class TransactionsSpec
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
     [Trait("Tier", "ci")]
-    public Task A_long_transaction_waits_for_the_upgrade_of_the_last_member(string protocol) => VirtualTime.RunAsync(async () =>
+    public Task A_long_transaction_is_one_batch_and_survives_a_restart(string protocol) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"{protocol}\npaxos.log.newest-rules = 8");
+        await using var cluster = await Simulated.StartAsync(protocol);
         var app = cluster.StartApp().Registers;
         var longest = new RegisterTransaction { Then = [.. Enumerable.Range(0, 10_000).Select(key => RegisterStep.Put($"k/{key}", One))] };
-        foreach (var node in cluster.Names)
-        {
-            await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].Registers.TransactAsync(longest));
-            await cluster.RestartAsync(node, more: "paxos.log.newest-rules = 9");
-            await cluster.ReadyAsync();
-        }
-        await cluster.UntilAsync(() => cluster.LogOf("a").Any(entry => $"{entry.Message}".Contains("log rules 9")), "the rules are new");
         await using var batches = app.WatchBatchesAsync("k/", isPrefix: true).GetAsyncEnumerator();
         await batches.MoveNextAsync();
 
         Assert.Equal(10_000, (await app.TransactAsync(longest)).Results.Count);
         Assert.Equal(10_000, (await NextAsync(batches)).Count);
-        await cluster.RestartAsync("a", more: "paxos.log.newest-rules = 9");
+        await cluster.RestartAsync("a");
         await cluster.ReadyAsync();
         Assert.Equal(10_000, await cluster["a"].Registers.DeletePrefixAsync("k/"));
     });

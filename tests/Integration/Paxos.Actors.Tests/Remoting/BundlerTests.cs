@@ -15,7 +15,7 @@ public sealed class BundlerTests
     private readonly List<NodeEnvelope> sent = [];
     private readonly Bundler bundler;
 
-    public BundlerTests() => bundler = new Bundler(sent.Add) { IsUnderstood = true };
+    public BundlerTests() => bundler = new Bundler(sent.Add);
 
     private string Frames => string.Join(" | ", sent.Select(bundle => string.Join(' ', Parts(bundle).Select(part => part.Epoch))));
 
@@ -26,14 +26,6 @@ public sealed class BundlerTests
         var bytes = EnvelopeFormat.ToProto(Assert.Single(sent)).ToByteArray();
         var received = EnvelopeFormat.FromProto(Paxos.Actors.Wire.Proto.Envelope.Parser.ParseFrom(bytes));
         Assert.Equal([Envelope(1), Envelope(2), Envelope(3)], Parts(received).Select(part => part with { More = null }));
-    }
-
-    [Fact]
-    public void A_node_that_does_not_read_bundles_gets_single_messages()
-    {
-        bundler.IsUnderstood = false;
-        InTurns(() => Send(1), () => Send(2));
-        Assert.Equal("1 | 2", Frames);
     }
 
     [Fact]

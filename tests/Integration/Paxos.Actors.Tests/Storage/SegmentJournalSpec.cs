@@ -34,7 +34,6 @@ public sealed class SegmentJournalSpec
     [Theory]
     [InlineData(OnSegments, Simulated.OnSqlJournal, true)]
     [InlineData(SpecJournal.Sqlite, OnSegments, false)]
-    [InlineData(OnSegments + "paxos.log.newest-rules = 4", "", false)]
     public Task A_setting_does_not_move_the_logs(string first, string second, bool hasSegments) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(first, nodes: 1);

@@ -40,5 +40,23 @@ public static class Simulated
         return cluster;
     }
 
+    /// <summary>Forms the cluster with nodes that write the entries of these log rules, as an old release did.</summary>
+    /// <param name="setup">The setup of the cluster.</param>
+    public static async Task FormWithRulesAsync(this SimulatedCluster cluster, ulong rules, PaxosSetup? setup = null, string more = "")
+    {
+        foreach (var node in cluster.Names)
+            await cluster.DeployAsync(node, (setup ?? PaxosSetup.Empty).WithRulesCap(rules), more);
+        await cluster.ReadyAsync();
+    }
+
+    /// <summary>Stops all nodes, and starts them with today's log rules.</summary>
+    public static async Task UpgradeAllAsync(this SimulatedCluster cluster, PaxosSetup? setup = null, string more = "")
+    {
+        foreach (var node in cluster.Up.ToList())
+            await cluster.CrashAsync(node);
+        foreach (var node in cluster.Names)
+            await cluster.DeployAsync(node, setup ?? PaxosSetup.Empty, more);
+    }
+
     public static string[] Others(this SimulatedCluster cluster, string node) => [.. cluster.Names.Where(other => other != node)];
 }

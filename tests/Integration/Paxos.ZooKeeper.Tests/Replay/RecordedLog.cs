@@ -38,10 +38,12 @@ internal sealed class RecordedLog(SimulatedCluster cluster, string settings) : I
 
     public string Settings => settings;
 
-    public static async Task<RecordedLog> RecordAsync(string more)
+    /// <param name="rules">The old log rules of the entries, or null. Replays always run without this cap.</param>
+    public static async Task<RecordedLog> RecordAsync(string more, ulong? rules)
     {
         var settings = $"{SpecJournal.Segments}\n{Limits}\n{more}";
-        var log = new RecordedLog(await SimulatedCluster.StartAsync(settings: settings, setup: SetupOf(settings)), settings);
+        var setup = rules is { } cap ? SetupOf(settings).WithRulesCap(cap) : SetupOf(settings);
+        var log = new RecordedLog(await SimulatedCluster.StartAsync(settings: settings, setup: setup), settings);
         await log.RecordAsync();
         return log;
     }

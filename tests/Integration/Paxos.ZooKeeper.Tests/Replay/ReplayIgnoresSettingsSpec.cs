@@ -14,7 +14,7 @@ namespace Paxos.ZooKeeper.Tests.Replay;
 [Trait("Tier", "ci")]
 public sealed class ReplayIgnoresSettingsSpec
 {
-    private const string OldRules = "paxos.log.newest-rules = 9";
+    private const ulong OldRules = 9;
 
     // Other values for the settings that are neither numbers, durations nor switches.
     private static readonly Dictionary<string, string> Others = new()
@@ -48,6 +48,7 @@ public sealed class ReplayIgnoresSettingsSpec
     [
         ("The data directory refuses another value.", ["paxos.cluster", "paxos.node", "paxos.protocol", "paxos.registers.groups"]),
         ("The data directory of a cluster refuses it.", ["paxos.single-node"]),
+        ("This release has only one valid value.", ["paxos.log.newest-rules"]),
         ("It says where the log is.", ["paxos.data-dir", "paxos.temporary-data", ".connection-string"]),
         ("It only says how nodes find each other.", ["paxos.founders", "paxos.address", ".method", ".service-name", ".port-name"]),
         ("The node would be no member.", ["paxos.cluster-role"]),
@@ -59,9 +60,9 @@ public sealed class ReplayIgnoresSettingsSpec
     ];
 
     [Theory]
-    [InlineData("paxos.protocol = paxos")]
-    [InlineData($"paxos.protocol = raft\n{OldRules}")]
-    public async Task No_setting_changes_the_result_of_a_replay(string recording)
+    [InlineData("paxos.protocol = paxos", null)]
+    [InlineData("paxos.protocol = raft", OldRules)]
+    public async Task No_setting_changes_the_result_of_a_replay(string recording, ulong? rules)
     {
         var keys = Directory.GetDirectories(Path.Combine(Repository.Root, "src"))
             .SelectMany(project => Directory.GetFiles(project, "reference.conf"))
@@ -75,7 +76,7 @@ public sealed class ReplayIgnoresSettingsSpec
         await Time.RunAsync(async () =>
         {
             problems.Clear();
-            await using var log = await RecordedLog.RecordAsync(recording);
+            await using var log = await RecordedLog.RecordAsync(recording, rules);
             var (expected, recorded) = (await log.ReplayAsync(""), ConfigurationFactory.ParseString(log.Settings));
             foreach (var (key, byDefault) in keys)
             {
@@ -94,7 +95,7 @@ public sealed class ReplayIgnoresSettingsSpec
     [Fact]
     public Task Without_its_assumed_settings_a_node_computes_another_state() => Time.RunAsync(async () =>
     {
-        await using var log = await RecordedLog.RecordAsync(OldRules);
+        await using var log = await RecordedLog.RecordAsync("", OldRules);
         var expected = await log.ReplayAsync("");
         Assert.Equal(expected, await log.ReplayAsync("", omitted: AssumedSettingsFile.Name));
         string[] changes =

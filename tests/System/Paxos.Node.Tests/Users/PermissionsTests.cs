@@ -168,18 +168,6 @@ public sealed class PermissionsTests : IAsyncLifetime, IDisposable
         Assert.Equal(Ann, await StoredAsync("ann"));
     }
 
-    [Fact]
-    public async Task The_command_skips_a_node_without_the_route()
-    {
-        await using var other = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), Decisions, null, mistakes.Add));
-
-        var alone = await RunAtAsync(other.Url, "set", "ann", "--read", "c/");
-        Assert.Equal(1, alone.ExitCode);
-        Assert.Contains("a release after 0.3.0", alone.Error);
-        Assert.Equal(0, (await RunAtAsync($"{other.Url},{server.Url}", "set", "ann", "--read", "c/")).ExitCode);
-        Assert.Equal(["c/"], (await StoredAsync("ann")).Read);
-    }
-
     private static User Named(string name) => new() { Name = name, TokenHash = Token.Hash($"{name}.secret") };
 
     private async Task<User> StoredAsync(string name) => (await users.ReadAsync(default))[name];

@@ -70,7 +70,7 @@ public sealed class IncumbentsTests
     [Fact]
     public void What_an_old_copy_remembers_stops_no_node()
     {
-        var witness = new JournalWitness(new Identity("shop", Node('b').Id, Node('b').Incarnation), process: 1, began: 10, null);
+        var witness = new JournalWitness(new Identity("shop", Node('b').Id, Node('b').Incarnation), process: 1, began: 10);
         witness.Hear(Node('a'), new Hello(Members, true, Journal: 50, null, Process: 1, Began: 10), journal: 50);
         var ofCopy = new Heard(Node('b').Incarnation, Journal: 99, Process: 2);
 

@@ -50,7 +50,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
     [InlineData("paxos", 2_370_349, 27)]
     [InlineData("raft", 2_000_110, 27)]
     [Trait("Tier", "nightly")]
-    public void No_command_is_chosen_before_the_rules_of_the_genesis(string protocol, int states, int depth) =>
+    public void No_command_is_chosen_before_the_log_rules(string protocol, int states, int depth) =>
         Every_invariant_holds_in_every_state_of_the_log(
             new LogCheckOptions { Protocol = protocol, Slots = 3, Crashes = 0, HasFirstRules = true }, states, depth);
 

@@ -19,7 +19,7 @@ internal readonly record struct CallOptions
 internal interface IRevocable
 {
     /// <summary>Applies a <see cref="Command.Revoke"/>, and returns its result.</summary>
-    /// <exception cref="ArgumentException">The member has an earlier version, or does not host the state machine.</exception>
+    /// <exception cref="ArgumentException">The member does not host the state machine.</exception>
     Task<ulong> RevokeAsync(ulong generation, CancellationToken ct);
 }
 
