@@ -23,7 +23,6 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
 using Paxos.Protocol;
-using Paxos.Protocol.Log;
 using Paxos.Remoting;
 
 namespace Paxos.Actors;

@@ -5,7 +5,6 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
-using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Paxos.Remoting;
 

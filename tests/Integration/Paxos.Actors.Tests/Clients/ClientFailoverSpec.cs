@@ -1,4 +1,3 @@
-using Paxos.Actors.Exceptions;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 using static Paxos.Actors.Tests.CallLoops;

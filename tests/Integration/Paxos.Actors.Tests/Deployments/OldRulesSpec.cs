@@ -1,4 +1,3 @@
-using Paxos.Actors.Registers;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 

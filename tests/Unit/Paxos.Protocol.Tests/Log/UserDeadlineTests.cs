@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Protocol.Tests.Log;

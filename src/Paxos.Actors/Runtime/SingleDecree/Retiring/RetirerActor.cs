@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Roles;
-using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 using Paxos.Remoting;
