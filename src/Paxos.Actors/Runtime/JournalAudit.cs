@@ -61,7 +61,8 @@ internal sealed class JournalAudit(NodeContext node, JournalEnds ends) : Untyped
                 AskNext();
                 break;
             case Probed:
-                ends.OnLost(due[0]);
+                // The file must keep this end, so that the next start finds the loss too.
+                ends.Dispose();
                 Context.Parent.Tell(LostRecords.Of(node.Journal.Name, due[0]));
                 Context.Stop(Self);
                 break;

@@ -80,9 +80,7 @@ internal static class EnvelopeFormat
                 EpochFormat.Write(envelope.Message, proto);
                 break;
             case FetchRows m:
-                proto.FetchRows = new Proto.FetchRows { After = m.After, MorePages = m.MorePages, KnowsRanges = !m.IgnoresRanges };
-                if (m.RangesAfter is { } rangesAfter)
-                    proto.FetchRows.RangesAfter = rangesAfter;
+                proto.FetchRows = new() { After = m.After, MorePages = m.MorePages, KnowsRanges = true, RangesAfter = m.RangesAfter };
                 break;
             case Retired m:
                 proto.Retired = new Proto.Retired { Range = DecisionFormat.ToProto(m.Range) };
@@ -142,8 +140,7 @@ internal static class EnvelopeFormat
             Proto.Envelope.MessageOneofCase.FetchRows => new FetchRows(proto.FetchRows.After)
             {
                 MorePages = proto.FetchRows.MorePages,
-                IgnoresRanges = !proto.FetchRows.KnowsRanges,
-                RangesAfter = proto.FetchRows.HasRangesAfter ? proto.FetchRows.RangesAfter : null,
+                RangesAfter = proto.FetchRows.RangesAfter,
             },
             Proto.Envelope.MessageOneofCase.Retired => new Retired(DecisionFormat.ValidRange(proto.Retired.Range)),
             Proto.Envelope.MessageOneofCase.StoreRange =>

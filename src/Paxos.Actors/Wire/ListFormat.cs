@@ -9,14 +9,11 @@ namespace Paxos.Actors.Wire;
 /// <param name="Id">Random, so that a late answer matches no other request.</param>
 internal sealed record ListNames(ulong Id, uint Epoch, NameRange Range) : Message
 {
-    /// <inheritdoc cref="FetchRows.IgnoresRanges"/>
-    public bool IgnoresRanges { get; init; }
-
     /// <summary>True: the sender wants only the <see cref="OpenInstances.NamesWithValues"/>.</summary>
     public bool OnlyOpen { get; init; }
 
-    /// <summary>The sender has the ranges of the voter's store up to this position. Null: it needs all at once.</summary>
-    public ulong? RangesAfter { get; init; }
+    /// <summary>The sender has the ranges of the voter's store up to this position.</summary>
+    public ulong RangesAfter { get; init; }
 }
 
 /// <param name="Names">The first names in the range, up to one more than its limit.</param>
@@ -30,21 +27,18 @@ internal sealed record NamesListed(ulong Id, EquatableArray<string> Names, Retir
 /// <summary>Converts the messages that list decisions.</summary>
 internal static class ListFormat
 {
-    public static Proto.ListNames ToProto(ListNames m)
+    public static Proto.ListNames ToProto(ListNames m) => new()
     {
-        Proto.ListNames proto =
-            new() { Id = m.Id, Epoch = m.Epoch, Range = ToProto(m.Range), KnowsRanges = !m.IgnoresRanges, OnlyOpen = m.OnlyOpen };
-        if (m.RangesAfter is { } after)
-            proto.RangesAfter = after;
-        return proto;
-    }
-
-    public static ListNames FromProto(Proto.ListNames m) => new(m.Id, m.Epoch, FromProto(m.Range))
-    {
-        IgnoresRanges = !m.KnowsRanges,
+        Id = m.Id,
+        Epoch = m.Epoch,
+        Range = ToProto(m.Range),
+        KnowsRanges = true,
         OnlyOpen = m.OnlyOpen,
-        RangesAfter = m.HasRangesAfter ? m.RangesAfter : null,
+        RangesAfter = m.RangesAfter,
     };
+
+    public static ListNames FromProto(Proto.ListNames m) =>
+        new(m.Id, m.Epoch, FromProto(m.Range)) { OnlyOpen = m.OnlyOpen, RangesAfter = m.RangesAfter };
 
     public static Proto.NamesListed ToProto(NamesListed m) => new()
     {

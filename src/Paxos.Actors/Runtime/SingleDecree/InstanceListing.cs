@@ -38,12 +38,7 @@ internal sealed class InstanceListing(OpenInstances instances, KnownValues known
         // deleted only after the store has its range.
         var open = instances.NamesWithValues.Where(list.Range.Contains).ToList();
         var names = list.Range.Merge(open, list.OnlyOpen ? [] : known.StoredNames(list.Range));
-        var retired = known.State.Retired;
-        if (list.IgnoresRanges && !retired.IsEmpty)
-            return;
-        var part = list.OnlyOpen ? default
-            : list.RangesAfter is { } after ? retired.After(after, RetiredRanges.PartBytes)
-            : new RangePart(retired, Through: 0, HasMore: false);
+        var part = list.OnlyOpen ? default : known.State.Retired.After(list.RangesAfter, RetiredRanges.PartBytes);
         var answer = new NamesListed(list.Id, Names: default, part.Ranges);
         effects.Send(asker, part.HasMore ? answer with { MoreRangesAfter = part.Through } : answer with { Names = new([.. names]) });
     }

@@ -46,9 +46,6 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
     /// <summary>The size of all rows that this object has added.</summary>
     public long AppendedBytes { get; private set; }
 
-    /// <summary>True if no earlier version will open the file again, so that the next commit may switch to format 3.</summary>
-    public bool MayUseFormat3 { get; set; }
-
     /// <summary>Called on any thread when a hole or other <see cref="Damage"/> is found.</summary>
     public Action? OnDamage { get; init; }
 
@@ -202,7 +199,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
 
     public void Append(IReadOnlyList<ChosenRow> rows, StoreState next) => Transact(() =>
     {
-        UpgradeIfAllowed();
+        Tables.LeaveFormat2(State.Retired);
         if (next.Retired != State.Retired)
         {
             Tables.Ranges.Write(State.Retired, next.Retired);
@@ -218,7 +215,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
     /// <inheritdoc cref="GapTables.Pack"/>
     public void PackGaps(ulong block) => Transact(() =>
     {
-        UpgradeIfAllowed();
+        Tables.LeaveFormat2(State.Retired);
         Tables.Gaps.Pack(block);
         Index.Remove(Tables, [], fromBuckets: false, State, ScrubbedThrough);
     });
@@ -232,7 +229,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             return;
         Transact(() =>
         {
-            UpgradeIfAllowed();
+            Tables.LeaveFormat2(State.Retired);
             var next = State with { Vacant = State.Vacant + Tables.Delete(WithRows(names)) };
             if (repacked is [_, ..])
                 Tables.Repack(repacked);
@@ -313,12 +310,6 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             writer?.Dispose();
             (reader, writer) = (null, null);
         }
-    }
-
-    private void UpgradeIfAllowed()
-    {
-        if (MayUseFormat3 && !Tables.HasFormat3)
-            Tables.UseFormat3(State.Retired);
     }
 
     private void CheckFile(bool mayCreate)

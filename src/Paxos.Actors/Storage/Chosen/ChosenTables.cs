@@ -35,7 +35,7 @@ internal sealed class ChosenTables : IDisposable
 {
     private const ulong Format = 1;
 
-    // A store gets it with its first range, so that earlier versions refuse the file.
+    // A store gets format 3 with its first range. Format 2 is only read.
     private const ulong FormatWithRanges = 2;
     private const ulong FormatWithManyRanges = 3;
 
@@ -83,8 +83,8 @@ internal sealed class ChosenTables : IDisposable
 
     public RangeTables Ranges => field ??= new(this);
 
-    /// <summary>True if ranges and gaps are written in format 3. A store without ranges has format 1 all the same.</summary>
-    public bool HasFormat3 { get; private set; }
+    /// <summary>True if the state that was read has format 2, and the store is not converted yet.</summary>
+    public bool HasFormat2 { get; private set; }
 
     /// <summary>The size of the pages that SQLite uses again before the file grows.</summary>
     public long FreeBytes => (long)Command("PRAGMA freelist_count").ExecuteScalar()! * PageBytes;
@@ -132,12 +132,12 @@ internal sealed class ChosenTables : IDisposable
     /// <summary>The table of names is empty afterwards.</summary>
     public void AddTablesForRepair() => SqliteFiles.Ask(Connection, LayoutForRepair);
 
-    /// <summary>Converts the store to format 3. The caller must commit the state in the same transaction.</summary>
-    public void UseFormat3(RetiredRanges stored)
+    /// <summary>Converts a store of format 2. The caller must commit the state in the same transaction.</summary>
+    public void LeaveFormat2(RetiredRanges stored)
     {
-        HasFormat3 = true;
-        if (!stored.IsEmpty)
+        if (HasFormat2)
             Ranges.Write(before: default, stored);
+        HasFormat2 = false;
     }
 
     /// <summary>Frequent checkpoints keep the write-ahead log from growing, and from hiding how large the file will be.</summary>
@@ -167,22 +167,14 @@ internal sealed class ChosenTables : IDisposable
     public void Commit(StateRecord record)
     {
         var writer = new CanonicalWriter();
-        var format = record.State.Retired.IsEmpty ? Format : HasFormat3 ? FormatWithManyRanges : FormatWithRanges;
+        var format = record.State.Retired.IsEmpty ? Format : FormatWithManyRanges;
         writer.Number(format);
         writer.Incarnation(owner);
         record.State.Write(writer);
         writer.Number(record.IndexedThrough);
         writer.Number(unchecked((ulong)record.IndexHash!.Value));
         writer.Number(record.ScrubbedThrough);
-        if (format == FormatWithRanges)
-        {
-            writer.Bytes(record.State.Retired.Encode().Span);
-            writer.Number(record.State.Vacant);
-            // Last, because earlier versions ignore trailing bytes.
-            foreach (var range in record.State.Retired.Items)
-                writer.Number(range.Position);
-        }
-        else if (format == FormatWithManyRanges)
+        if (format == FormatWithManyRanges)
         {
             writer.Number(unchecked((ulong)Ranges.Hash));
             writer.Number(record.State.Vacant);
@@ -205,7 +197,7 @@ internal sealed class ChosenTables : IDisposable
         var record = reader.Remaining == 0
             ? new StateRecord(state, indexedThrough, IndexHash: null, ScrubbedThrough: 0)
             : new StateRecord(state, indexedThrough, unchecked((long)reader.Number()), reader.Number());
-        HasFormat3 |= format == FormatWithManyRanges;
+        HasFormat2 = format == FormatWithRanges;
         return format == Format ? record
             : format == FormatWithRanges ? record with { State = WithRangesOfFormat2(state, ref reader) }
             : record with { State = WithRangesOfFormat3(state, ref reader) };
@@ -262,7 +254,7 @@ internal sealed class ChosenTables : IDisposable
     /// <summary>Writes the second copy of names, which are in the order of their positions.</summary>
     public void WriteNames(IEnumerable<IndexedName> names)
     {
-        foreach (var run in Runs(names, HasFormat3 ? MaxSkippedInNames : 0))
+        foreach (var run in Runs(names, MaxSkippedInNames))
         {
             var writer = new CanonicalWriter();
             writer.Number(run[0].Position);

@@ -58,8 +58,6 @@ internal sealed class GapTables(ChosenTables tables)
     /// <summary>Adds gaps in the writer's transaction, and returns how many of their positions were in no gap before.</summary>
     public ulong AddAll(IEnumerable<Gap> gaps)
     {
-        if (!tables.HasFormat3)
-            return gaps.Aggregate(0UL, (count, gap) => count + Add(gap));
         var byBlock = gaps.SelectMany(BlocksOf, (gap, block) => (gap, block)).GroupBy(each => each.block, each => each.gap);
         return byBlock.Aggregate(0UL, (count, ofBlock) => count + AddToBlock(ofBlock.Key, ofBlock));
     }

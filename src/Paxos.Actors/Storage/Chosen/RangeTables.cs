@@ -10,9 +10,7 @@ namespace Paxos.Actors.Storage;
 /// </remarks>
 internal sealed class RangeTables(ChosenTables tables)
 {
-    private const string LayoutOfFormat2 = "CREATE TABLE IF NOT EXISTS ranges (id INTEGER PRIMARY KEY, checksum INTEGER, content BLOB)";
-
-    private const string LayoutOfFormat3 = """
+    private const string Layout = """
         CREATE TABLE retired (position INTEGER PRIMARY KEY, checksum INTEGER, content BLOB);
         CREATE TABLE retired_copies (position INTEGER PRIMARY KEY, checksum INTEGER, content BLOB);
         DROP TABLE IF EXISTS ranges;
@@ -29,14 +27,8 @@ internal sealed class RangeTables(ChosenTables tables)
     {
         if (before.IsEmpty)
         {
-            SqliteFiles.Ask(tables.Connection, tables.HasFormat3 ? LayoutOfFormat3 : LayoutOfFormat2);
+            SqliteFiles.Ask(tables.Connection, Layout);
             tables.Gaps.Create();
-        }
-        if (!tables.HasFormat3)
-        {
-            var all = after.Encode().ToArray();
-            tables.Command("REPLACE INTO ranges VALUES (1, $1, $2)", ChecksumOf(all), all).ExecuteNonQuery();
-            return;
         }
         var changed = before.Except(after).Concat(after.Except(before)).Select(range => range.Position).ToHashSet();
         foreach (var (position, content) in RecordsOf(before.Items.Where(range => changed.Contains(range.Position))))
@@ -67,7 +59,7 @@ internal sealed class RangeTables(ChosenTables tables)
 
     /// <summary>Returns true if each copy has exactly the ranges of the state, which must have been read.</summary>
     public bool AreIntact(RetiredRanges ofState) =>
-        tables.HasFormat3 ? Array.TrueForAll(Copies, copy => HashOf(Records(copy)) == Hash) : ReadFormat2() == ofState;
+        tables.HasFormat2 ? ReadFormat2() == ofState : Array.TrueForAll(Copies, copy => HashOf(Records(copy)) == Hash);
 
     /// <summary>Returns all ranges that can be read without the state, in either format.</summary>
     public RetiredRanges Salvage() => RetiredRanges.Of(Copies.SelectMany(Records).SelectMany(Decode)).With(ReadFormat2());

@@ -61,9 +61,7 @@ internal sealed class StoreRewrite(ChosenStore store)
     private void CopyRanges(ChosenTables fresh)
     {
         fresh.Begin();
-        if (store.Tables.HasFormat3)
-            fresh.UseFormat3(store.State.Retired);
-        else if (!store.State.Retired.IsEmpty)
+        if (!store.State.Retired.IsEmpty)
             fresh.Ranges.Write(before: default, store.State.Retired);
         fresh.Commit();
     }

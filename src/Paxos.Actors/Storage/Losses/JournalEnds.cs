@@ -42,7 +42,7 @@ internal sealed class JournalEnds : IDisposable
         foreach (var slot in bytes.Chunk(SlotBytes))
         {
             if (Decode(slot) is { } end && end.PersistenceId.Contains($"/{owner}/", StringComparison.Ordinal))
-                slots[RoleOf(end.PersistenceId)] = new Slot(nextSlot, end) { KeptFrom = end.Number + 1 };
+                slots[end.PersistenceId] = new Slot(nextSlot, end) { KeptFrom = end.Number + 1 };
             nextSlot++;
         }
     }
@@ -63,14 +63,14 @@ internal sealed class JournalEnds : IDisposable
     public JournalEnd? Of(string persistenceId)
     {
         lock (gate)
-            return slots.GetValueOrDefault(RoleOf(persistenceId))?.End is { } end && end.PersistenceId == persistenceId ? end : null;
+            return slots.GetValueOrDefault(persistenceId)?.End;
     }
 
     /// <summary>Returns false if its role may have deleted the record. That is unknown for the records of earlier processes.</summary>
     public bool IsKept(JournalEnd end)
     {
         lock (gate)
-            return end.Number >= slots[RoleOf(end.PersistenceId)].KeptFrom;
+            return end.Number >= slots[end.PersistenceId].KeptFrom;
     }
 
     /// <summary>Called before a role may delete its records below this number.</summary>
@@ -78,7 +78,7 @@ internal sealed class JournalEnds : IDisposable
     {
         lock (gate)
         {
-            if (slots.TryGetValue(RoleOf(persistenceId), out var slot))
+            if (slots.TryGetValue(persistenceId, out var slot))
                 slot.KeptFrom = Math.Max(slot.KeptFrom, (long)number);
         }
     }
@@ -86,11 +86,10 @@ internal sealed class JournalEnds : IDisposable
     /// <summary>Called after the journal has confirmed the record, before anybody hears of it.</summary>
     public void Advance(JournalEnd end)
     {
-        var role = RoleOf(end.PersistenceId);
         lock (gate)
         {
-            if (!slots.TryGetValue(role, out var slot))
-                slot = slots[role] = new Slot(nextSlot++, end);
+            if (!slots.TryGetValue(end.PersistenceId, out var slot))
+                slot = slots[end.PersistenceId] = new Slot(nextSlot++, end);
             Last = slot.End = end;
             // The record is durable all the same.
             if (!isDisposed)
@@ -103,19 +102,8 @@ internal sealed class JournalEnds : IDisposable
     {
         lock (gate)
         {
-            if (RoleOf(end.PersistenceId) == end.PersistenceId && end.Number > (Of(end.PersistenceId)?.Number ?? 0))
+            if (end.Number > (Of(end.PersistenceId)?.Number ?? 0))
                 Advance(end);
-        }
-    }
-
-    /// <summary>Keeps a lost record in the file, although later records share its slot. The file changes no more.</summary>
-    public void OnLost(JournalEnd end)
-    {
-        lock (gate)
-        {
-            if (Of(end.PersistenceId) is null)
-                Advance(end);
-            Dispose();
         }
     }
 
@@ -140,10 +128,6 @@ internal sealed class JournalEnds : IDisposable
             file?.Dispose();
         }
     }
-
-    // Below log rules 8, each decision has actors of its own. They share a slot, because an older copy lacks the newest record.
-    private static string RoleOf(string persistenceId) =>
-        persistenceId.Count('/') <= 5 ? persistenceId : persistenceId[..^persistenceId.Split('/', 7)[^1].Length];
 
     private static JournalEnd? Decode(ReadOnlySpan<byte> slot) =>
         slot.Length > IdAt && IdAt + BinaryPrimitives.ReadUInt16LittleEndian(slot[16..]) is var length && length <= slot.Length

@@ -119,7 +119,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
                 Retire(RetiredRanges.Of(m.Range), effects);
                 effects.Tell(new RangeMarked(from, m.Id));
                 break;
-            case FetchRows m when !m.IgnoresRanges || store.State.Retired.IsEmpty:
+            case FetchRows m:
                 SendPages(from, m, effects);
                 break;
             case Rows m when m.Source.Id == from && Continues(m):
@@ -131,10 +131,8 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     // A request for a hole gets no answer, because an empty page would cause the same request at once.
     private void SendPages(NodeId to, FetchRows request, Effects effects)
     {
-        var (pages, known) = (new List<Rows>(), request.RangesAfter ?? 0);
-        var part = request.RangesAfter is null
-            ? new RangePart(store.State.Retired, Through: 0, HasMore: false)
-            : store.State.Retired.After(Math.Max(request.After, known), Math.Min(pageBytes / RangesDivisor, RetiredRanges.PartBytes));
+        var (pages, known) = (new List<Rows>(), request.RangesAfter);
+        var part = store.State.Retired.After(Math.Max(request.After, known), Math.Min(pageBytes / RangesDivisor, RetiredRanges.PartBytes));
         var empty = new Rows(self, request.After, Items: default, store.State with { Retired = part.Ranges })
         {
             RangesAfter = known,

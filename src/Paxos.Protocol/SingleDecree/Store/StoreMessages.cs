@@ -5,14 +5,11 @@ namespace Paxos.Protocol.SingleDecree;
 /// <summary>Asks a learner for the rows of its store after a position.</summary>
 internal sealed record FetchRows(ulong After) : EpochMessage
 {
-    /// <summary>How many more pages than one the sender asks for. Earlier versions send one.</summary>
+    /// <summary>How many more pages than one the sender asks for.</summary>
     public int MorePages { get; init; }
 
-    /// <summary>True if the sender's version would ignore the ranges of a page, and take their names for undecided.</summary>
-    public bool IgnoresRanges { get; init; }
-
-    /// <summary>The sender has the store's ranges up to this position, and up to <see cref="After"/>. Null: it needs all at once.</summary>
-    public ulong? RangesAfter { get; init; } = 0;
+    /// <summary>The sender has the store's ranges up to this position, and up to <see cref="After"/>.</summary>
+    public ulong RangesAfter { get; init; }
 
     public override string ToString() => $"FetchRows(after {After})";
 }

@@ -40,31 +40,29 @@ public sealed class MixedNamesTests : IDisposable
     public void A_sweep_that_began_in_format_2_ends_in_format_3_and_survives_a_rewrite()
     {
         var names = Names(kinds: 3, isRandom: true);
-        using var store = Filled("mixed", names, mayUseFormat3: false);
+        using var store = Filled("mixed", names);
         _ = Retire(store, 0).Take(4).Count();
         var position = store.State.Retired.Items[0].Position;
-        store.Open(mayCreate: false);
-        Assert.False(store.Tables.HasFormat3);
+        store.RewriteInFormat2();
 
-        store.MayUseFormat3 = true;
         _ = Retire(store, 1).Count();
         AssertWhole(store, names);
         _ = new StoreRewrite(store).Steps().Count();
 
         AssertWhole(store, names);
-        Assert.Equal((true, position), (store.Tables.HasFormat3, store.State.Retired.Items[0].Position));
+        Assert.Equal((false, position), (store.Tables.HasFormat2, store.State.Retired.Items[0].Position));
     }
 
     [Fact]
     public void Format_3_frees_what_a_sweep_in_format_2_has_left()
     {
         var names = Names(kinds: 2, isRandom: false);
-        using var store = Filled("mixed", names, mayUseFormat3: false);
+        using var store = Filled("mixed", names);
         _ = Retire(store, 0).Count();
+        store.RewriteInFormat2();
         using var onlyKept = Filled("kept", AssertWhole(store, names));
         Assert.InRange(store.Tables.FileBytes - store.Tables.FreeBytes, onlyKept.Tables.FileBytes * 1.8, long.MaxValue);
 
-        store.MayUseFormat3 = true;
         _ = new StoreSweep(store, store.State.Retired).PackSteps().Count();
 
         AssertWhole(store, names);
@@ -97,9 +95,9 @@ public sealed class MixedNamesTests : IDisposable
         return [.. Enumerable.Range(0, Count).Select(number => $"kind-{(isRandom ? random.Next(kinds) : number % kinds)}/{number:D8}")];
     }
 
-    private ChosenStore Filled(string file, List<string> names, bool mayUseFormat3 = true)
+    private ChosenStore Filled(string file, List<string> names)
     {
-        var store = new ChosenStore(folder[file], default, recentBytes: 500_000) { MayUseFormat3 = mayUseFormat3 };
+        var store = new ChosenStore(folder[file], default, recentBytes: 500_000);
         store.Open(mayCreate: true);
         foreach (var some in names.Chunk(500))
             store.Append([.. some.Select(name => new ChosenRow(name, Value.FromUtf8("worker-1")))], store.State.Add(some.Length));

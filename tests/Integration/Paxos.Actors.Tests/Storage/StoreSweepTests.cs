@@ -6,7 +6,7 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.Actors.Tests.Storage;
 
 /// <summary>A store forgets exactly the retired names, and can still tell a deleted row from a lost one.</summary>
-public class StoreSweepTests : IDisposable
+public sealed class StoreSweepTests : IDisposable
 {
     private const int Page = 4096;
     private const int StatePage = 4;
@@ -17,15 +17,9 @@ public class StoreSweepTests : IDisposable
     private RetiredRanges retired;
     private int day = 100;
 
-    protected virtual bool HasFormat3 => true;
-
     private List<string> Kept => added.FindAll(name => !retired.Covers(name));
 
-    public void Dispose()
-    {
-        folder.Dispose();
-        GC.SuppressFinalize(this);
-    }
+    public void Dispose() => folder.Dispose();
 
     [Theory]
     [InlineData(3_000)]
@@ -83,12 +77,14 @@ public class StoreSweepTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
     [Trait("Tier", "ci")]
-    public void Each_zeroed_page_is_repaired_except_the_header_and_the_state(bool isHalfSwept)
+    public void Each_zeroed_page_is_repaired_except_the_header_and_the_state(bool isHalfSwept, bool hasFormat2)
     {
-        var intact = Fill(isHalfSwept)[^1];
+        var intact = Fill(isHalfSwept, hasFormat2)[^1];
         var outcomes = Enumerable.Range(0, intact.Length / Page).ToLookup(page => Examine(intact, new byte[intact.Length], page));
         Assert.Equal([0, StatePage], outcomes["refused"]);
         Assert.NotEmpty(outcomes["rewritten"]);
@@ -119,10 +115,12 @@ public class StoreSweepTests : IDisposable
         Assert.Contains("is missing", store.Damage, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void A_recovery_finds_the_ranges_without_the_state()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_recovery_finds_the_ranges_without_the_state(bool hasFormat2)
     {
-        Fill(isHalfSwept: true);
+        Fill(isHalfSwept: true, hasFormat2);
         SqliteFiles.With(folder["store"], file => SqliteFiles.Ask(file, "UPDATE state SET checksum = 0"));
         using var scratch = new TemporaryDirectory();
         var offline = new OfflineStore(folder["store"], scratch.Path, default, marked: 1);
@@ -134,7 +132,7 @@ public class StoreSweepTests : IDisposable
 
     private ChosenStore Open(int recentBytes = 30_000)
     {
-        var store = new ChosenStore(folder["store"], default, recentBytes) { MayUseFormat3 = HasFormat3 };
+        var store = new ChosenStore(folder["store"], default, recentBytes);
         store.Open(mayCreate: true);
         return store;
     }
@@ -156,7 +154,7 @@ public class StoreSweepTests : IDisposable
         return RetiredRanges.Of(range);
     }
 
-    private List<byte[]> Fill(bool isHalfSwept)
+    private List<byte[]> Fill(bool isHalfSwept, bool hasFormat2 = false)
     {
         using var store = Open();
         return [.. Enumerable.Range(1, 4).Select(round =>
@@ -164,6 +162,8 @@ public class StoreSweepTests : IDisposable
             for (var count = 0; count < 4; count++)
                 AddDay(store);
             _ = new StoreSweep(store, Retire(store, day - 3)).Steps().Take(isHalfSwept && round == 4 ? 2 : int.MaxValue).Count();
+            if (hasFormat2)
+                store.RewriteInFormat2();
             return Bytes(store);
         })];
     }
@@ -239,10 +239,4 @@ public class StoreSweepTests : IDisposable
         Assert.Equal(Kept, copied);
         Assert.Equal(Kept, store.IntactRows().Select(row => row.Name));
     }
-}
-
-[Trait("Tier", "ci")]
-public sealed class StoreSweepInFormat2Tests : StoreSweepTests
-{
-    protected override bool HasFormat3 => false;
 }

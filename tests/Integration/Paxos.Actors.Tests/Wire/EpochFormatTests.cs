@@ -22,7 +22,6 @@ public sealed class EpochFormatTests
         new Copy(3, 9, IsPreceded: true) { HasStore = true },
         new Copies(3, Two.Voters[0], Two.UseStore(), 0, 0, IsLast: true, default) { StoredThrough = 7 },
         new FetchRows(5),
-        new FetchRows(1) { RangesAfter = null },
         new FetchRows(1) { RangesAfter = 7 },
         new FetchRows(5) { MorePages = 3 },
         new Rows(Two.Voters[0], 5, new([new("x", Blue)]), StoreState.Empty) { Burst = new Burst(9, IsFirst: true) },

@@ -44,7 +44,6 @@ internal sealed class StoreGuard(
     /// <summary>Runs a step that uses the store. If the file fails, it stops the learner and returns false.</summary>
     public bool TryRun(Action step)
     {
-        store.MayUseFormat3 = true;
         try
         {
             step();

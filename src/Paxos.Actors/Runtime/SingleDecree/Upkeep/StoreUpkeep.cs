@@ -1,6 +1,5 @@
 using System.Globalization;
 using Akka.Event;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
@@ -14,11 +13,6 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     // An idle store commits the position of the scrub after this many bytes, so that frequent restarts do not keep it from the end.
     private const long SaveAfterBytes = 64 * 1024 * 1024;
 
-    private const long MaxGrowthBytes = 64 * 1024;
-
-    private const string SweepWaits = "The sweep of retired decisions waits, because it would use disk space that the logs need. Free some "
-        + "space. With log rules 12, which begin when all members are upgraded, a sweep needs no room.";
-
     private static readonly TimeSpan CheckRoomAfter = TimeSpan.FromSeconds(1);
 
     private PacedScrub? scrub;
@@ -30,15 +24,10 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     // Outlives a sweep that a rewrite cuts off, because the next one may find nothing left to erase.
     private bool hasErased;
 
-    // By how many bytes the sweeps have grown the file.
-    private long grown;
-
     // Not stored, because a sweep that finds nothing is short.
     private RetiredRanges swept;
 
     private DiskReserve Disk => node.Board.Disk;
-
-    private bool NeedsPacking => store.MayUseFormat3 && !hasPacked;
 
     /// <summary>Takes one step of the scrub, and returns the time until the next one.</summary>
     public TimeSpan Scrub()
@@ -61,7 +50,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
         }
     }
 
-    public bool NeedsSweep(RetiredRanges marked) => swept != marked || (NeedsPacking && !marked.IsEmpty);
+    public bool NeedsSweep(RetiredRanges marked) => swept != marked || (!hasPacked && !marked.IsEmpty);
 
     /// <summary>Takes one step towards a store without the rows of these ranges.</summary>
     public void Sweep(RetiredRanges marked)
@@ -88,7 +77,6 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     public TimeSpan Rewrite()
     {
         EndScrub();
-        EndSweepWait();
         (sweep, swept) = (null, default);
         if (rewrite is null)
         {
@@ -126,7 +114,6 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     public void Dispose()
     {
         EndScrub();
-        EndSweepWait();
         sweep?.Dispose();
         rewrite?.Dispose();
         Disk.AwaitsRoom = false;
@@ -151,38 +138,20 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     private IEnumerable<bool> SweepAll(RetiredRanges marked)
     {
         var added = RetiredRanges.Of(marked.Except(swept));
-        using var steps = new StoreSweep(store, added) { IsDiskTight = IsDiskTight }.Steps().GetEnumerator();
-        while (true)
-        {
-            var before = store.Tables.FileBytes;
-            if (!steps.MoveNext())
-                break;
-            var growth = store.Tables.FileBytes - before;
-            grown += growth;
-            yield return true;
-            if (growth == 0 || !MustWait())
-                continue;
-            node.Board.Reported.Notices.Raise(NoticeTopic.Upkeep, new Notice(SweepWaits), log);
-            while (MustWait())
-                yield return true;
-            EndSweepWait();
-        }
-        if (NeedsPacking)
+        foreach (var step in new StoreSweep(store, added) { IsDiskTight = IsDiskTight }.Steps())
+            yield return step;
+        // Format 2 has left gaps that need more room than their rows did.
+        if (!hasPacked)
         {
             foreach (var step in new StoreSweep(store, marked) { IsDiskTight = IsDiskTight }.PackSteps())
                 yield return step;
             hasPacked = true;
         }
         swept = marked;
-
-        // In format 2, the gaps may need more room than their rows did.
-        bool MustWait() => grown > MaxGrowthBytes && !store.MayUseFormat3 && !Disk.Fits(MaxGrowthBytes);
     }
 
     // The write-ahead log cannot use the store's free pages.
     private bool IsDiskTight() => Disk.RoomBytes - Disk.ReusableBytes <= Disk.Bytes / 2;
-
-    private void EndSweepWait() => node.Board.Reported.Notices.Clear(NoticeTopic.Upkeep, SweepWaits, log);
 
     private void EndScrub()
     {
