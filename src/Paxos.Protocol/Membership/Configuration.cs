@@ -21,7 +21,7 @@ public sealed class Configuration : IEquatable<Configuration>
     public const uint FirstEpoch = 1;
 
     /// <summary>The log rules that introduced <see cref="HasStore"/>. Earlier versions would drop that field.</summary>
-    internal const ulong LowestStoreRules = 8;
+    private const ulong LowestStoreRules = 8;
 
     /// <exception cref="ArgumentException">There are no voters or too many, a node is named twice, or the rule does not fit.</exception>
     public Configuration(uint epoch, IEnumerable<Member> voters, IEnumerable<Member> learners, QuorumRule? rule = null)

@@ -45,7 +45,7 @@ internal sealed class Founding(Identity self, Configuration settings, Succession
             // A restored or recovered cluster sets its rules in the entry of its succession.
             FirstRules = succession.IsNone ? rules : 0,
             ClusterId = succession.IsNone ? NewId : inheritedId,
-            HasStore = rules >= Configuration.LowestStoreRules,
+            HasStore = true,
         };
 
         Member Alive(Member member) => member.Id == self.Node ? self.Member : heard[member.Id].Member;

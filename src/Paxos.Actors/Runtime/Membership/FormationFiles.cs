@@ -39,8 +39,7 @@ internal sealed class FormationFiles(NodeContext node, DataDirectory directory, 
     public void PrepareFor(Configuration genesis)
     {
         // An earlier release would vote in this cluster without the store.
-        if (genesis.HasStore)
-            directory.MarkStore();
+        directory.MarkStore();
         AssumeSettings(genesis);
         directory.SaveAssumedSettings();
     }
