@@ -14,7 +14,10 @@ internal sealed class OldFormatDecisions
     /// <param name="ids">The actors that have records in the journal.</param>
     /// <param name="found">Gets each instance with a value.</param>
     public OldFormatDecisions(
-        Identity owner, Func<string, Action<Event>, string?> read, IReadOnlyDictionary<string, PersistenceId> ids, Action<InstanceCopy> found)
+        Identity owner,
+        Func<string, Action<Event>, string?> read,
+        IReadOnlyDictionary<string, PersistenceId> ids,
+        Action<InstanceCopy> found)
     {
         var unread = ids.Where(id => id.Value is { Name.Length: > 0, Role: RoleNames.Acceptor or RoleNames.Learner })
             .Select(id => id.Key).ToHashSet(StringComparer.Ordinal);

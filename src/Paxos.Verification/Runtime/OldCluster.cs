@@ -29,7 +29,7 @@ internal sealed class OldCluster(string protocol, KeyLayout groups)
     /// <summary>The log of the first group writes these registers, which must belong to that group.</summary>
     public Dictionary<string, Value> Registers { get; } = [];
 
-    /// <summary>Returns a configuration that the log has chosen, but to which no decision has moved. Null: the members never changed.</summary>
+    /// <summary>Returns a configuration that the log has chosen, but to which no decision has moved. Null: there is none.</summary>
     public Func<Configuration, Configuration>? Change { get; init; }
 
     /// <summary>Lets the acceptors of these nodes promise and accept a value.</summary>
@@ -83,7 +83,8 @@ internal sealed class OldCluster(string protocol, KeyLayout groups)
     {
         var ballot = new Ballot(1, genesis.Voters[0].Id);
         var puts = Registers.Select(put => new Command.Keyed(put.Key, new RegisterCommand.Put(put.Key, put.Value).Encode()).Encode());
-        yield return new StoredEntry(1, ballot, new Entry(EntryKind.Batch, new Batch(ballot, TimeMs: 1, WallMs: 1, new([.. puts])).Encode()));
+        var batch = new Batch(ballot, TimeMs: 1, WallMs: 1, new([.. puts]));
+        yield return new StoredEntry(1, ballot, new Entry(EntryKind.Batch, batch.Encode()));
         if (Change is not null)
             yield return new StoredEntry(2, ballot, Entry.Of(Change(genesis)));
     }

@@ -1,7 +1,7 @@
 using Paxos.Paths;
 using Paxos.Programs;
 
-namespace Paxos.Released;
+namespace Paxos.ReleasedPages;
 
 /// <summary>The user pages of the last release, with the upgrade steps applied, in a folder with the repository's layout.</summary>
 public sealed class ReleasedManual : IAsyncLifetime, IDisposable

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using Paxos.Postgres;
-using Paxos.Released;
+using Paxos.ReleasedPages;
 
 namespace Paxos.Packages.Tests;
 

@@ -1,4 +1,4 @@
-using Paxos.Released;
+using Paxos.ReleasedPages;
 using Xunit.Sdk;
 
 namespace Paxos.Examples.Tests;

@@ -2,7 +2,6 @@ using System.Text;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Storage;
-using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
@@ -294,9 +293,9 @@ public sealed class MigrationSpec
         return [.. large, .. names];
     }
 
-    private static Fault Votes(SimulatedCluster cluster, uint epoch, string? from = null) => cluster.Network.Watch(envelope =>
-        (from is null || $"{envelope.From.Id}" == from)
-        && ((envelope.Message as Promise)?.Ballot ?? (envelope.Message as Accepted)?.Ballot ?? (envelope.Message as Report)?.Ballot) is { } at
+    private static Fault Votes(SimulatedCluster cluster, uint epoch, string? from = null) => cluster.Network.Watch(it =>
+        (from is null || $"{it.From.Id}" == from)
+        && ((it.Message as Promise)?.Ballot ?? (it.Message as Accepted)?.Ballot ?? (it.Message as Report)?.Ballot) is { } at
         && Epoch.Of(at) == epoch);
 
     private static bool HasEndedWayBack(SimulatedCluster cluster, string node) =>

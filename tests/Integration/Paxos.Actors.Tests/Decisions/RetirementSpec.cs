@@ -70,15 +70,22 @@ public sealed class RetirementSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task The_ranges_have_a_limit_and_a_larger_range_makes_room() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync("paxos.log.newest-rules = 11", nodes: 1);
-        await Assert.ThrowsAsync<RetirementRefusedException>(async () =>
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        var (owner, prefix) = (cluster["a"].Status.Incarnation, $"old/{new string('x', 500)}");
+        await cluster.StopAsync("a");
+        using (var store = new Actors.Storage.ChosenStore(cluster.StoreOf("a"), owner))
         {
-            for (var count = 0; count < 40; count++)
-                await cluster["a"].RetireDecisionsAsync($"old/{new string('x', 500)}{count}", below: null, force: true);
-        });
-        Assert.Contains(cluster["a"].Status.Notices, notice => notice.Contains("Log rules 12 raise the limit"));
+            var ranges = Enumerable.Range(1, RetiredRanges.MaxBytes / 450).Select(number => new RetiredRange($"{prefix}{number}/", null));
+            store.Open(mayCreate: false);
+            store.Append([], store.State.Retire(RetiredRanges.Of(ranges)));
+        }
+        await cluster.Start("a").ReadyAsync();
+
+        await Assert.ThrowsAsync<RetirementRefusedException>(() => cluster["a"].RetireDecisionsAsync($"{prefix}0/", null, force: true));
+        await cluster.NoticedAsync("a", "further ranges are refused");
         await cluster["a"].RetireDecisionsAsync("old/", below: null, force: true);
         Assert.Single(cluster["a"].DecisionBoard.Known!.State.Retired.Items);
     });

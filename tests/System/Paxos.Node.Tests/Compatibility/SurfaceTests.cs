@@ -1,4 +1,4 @@
-using Paxos.Released;
+using Paxos.ReleasedPages;
 
 namespace Paxos.Node.Tests.Compatibility;
 
