@@ -137,7 +137,7 @@ internal sealed class ReceptionistActor(
             Standing = new Proto.Standing
             {
                 LeaderRound = log.Ballot.Round,
-                // The replica may still apply old entries, but the next command follows the preamble.
+                // The replica may still apply old entries, but the leader raises the rules before the next command.
                 Rules = Math.Max(members.Board.Rules, LogRules.Oldest),
                 HearsQuorum = hearsQuorum,
                 AskedAtMs = asked.AskedAtMs,

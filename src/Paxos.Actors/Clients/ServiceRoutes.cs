@@ -23,7 +23,7 @@ internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluste
 
     public IEnumerable<SelectedMember> Detours => All.Select(route => route.Detour).OfType<SelectedMember>().Distinct();
 
-    /// <summary>The services for a ping. It always has the registers, because a member answers without any only in a receipt.</summary>
+    /// <summary>The services for a ping. The registers are always among them, so that no answer looks like a mere receipt.</summary>
     public IEnumerable<string> Asked => All
         .OrderBy(route => route is { Overdue: null, Detour: null })
         .ThenByDescending(route => route.UsedAt)

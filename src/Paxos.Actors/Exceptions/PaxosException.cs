@@ -79,7 +79,7 @@ public sealed class StaleFencingTokenException(string key, ulong highest)
 /// <summary>The state machine threw an exception with this message. A command fails in the same way on every node.</summary>
 public sealed class CommandFailedException(string message) : PaxosException(message)
 {
-    /// <summary>The full name of the exception's type. Null: the cluster has members of a version that does not record it.</summary>
+    /// <summary>The full name of the exception's type. Null: the result is from an old entry, which has none.</summary>
     public string? ExceptionType { get; init; }
 
     public override string ToString() =>

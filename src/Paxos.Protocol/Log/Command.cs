@@ -51,8 +51,7 @@ internal abstract record Command
 
     /// <summary>
     /// From this entry on, commands of the generations up to this one are refused, whichever client has sent them. So a client can
-    /// make sure that a command without an answer is not applied later. The result is the highest revoked generation, or 0 if the log's
-    /// rules are too old.
+    /// make sure that a command without an answer is not applied later. The result is the highest revoked generation.
     /// </summary>
     /// <param name="Nonce">Unique to the client's call.</param>
     public sealed record Revoke(ulong Generation, UInt128 Nonce) : Command;

@@ -24,6 +24,7 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     public sealed record Transaction(EquatableArray<KeyComparison> If, EquatableArray<RegisterCommand> Then, EquatableArray<RegisterCommand> Else)
         : RegisterCommand(If.Count > 0 ? If[0].Key : Then.Count > 0 ? Then[0].Key : Else.Count > 0 ? Else[0].Key : "", null)
     {
+        /// <summary>The usual length of a list. The work for a longer one is counted in multiples of it.</summary>
         public const int MaxItems = 128;
 
         /// <summary>For the comparisons and the longer branch together. Each looks up one key while the log waits.</summary>

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Paxos.Conventions.Tests;
 
-/// <summary>A node runs one format. Only the migrations and the replay know the older ones.</summary>
+/// <summary>A node runs one format. Only the migrations, the replay and the reader of each file know the older ones.</summary>
 public sealed class OldFormatTests
 {
     private const string Migrations = "Paxos.Actors/Migrations/";
@@ -31,6 +31,7 @@ public sealed class OldFormatTests
         { @"\bconst \w+ \w*Rules\w* =", "const ulong FirstRulesWithSegments = 5;", [Configuration] },
         { @"\b(OldIds|OldRecordReader|OldRecords)\b", "OldIds.WithName(id, name)", [Migrations] },
         { @"\b(InstanceNamed|ImportEnded)\b", "Write(new InstanceNamed(name))", [Migrations, "Paxos.Actors/Wire/"] },
+        { @"Format2\b", "tables.HasFormat2", ["Paxos.Actors/Storage/Chosen/"] },
         { @"\.UseStore\(", "current.UseStore()", [Migrations] },
         {
             // The field is stored and sent, and the gate keeps the node from voting without it. No other code may have two ways.

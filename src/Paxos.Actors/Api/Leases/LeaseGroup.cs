@@ -15,7 +15,7 @@ internal static class LeaseGroup
 
     public static HostedMachine Host(PaxosSettings settings)
     {
-        // A node does not wait for this group. During an upgrade from a version without leases, the group has no quorum at first.
+        // A node does not wait for this group. If the nodes turn the leases on one by one, the group has no quorum at first.
         var group = new LogGroup(new GroupId(Name), () => new LeaseMachine(), settings) { IsOptional = true };
         return new HostedMachine(group, new LogCalls(group, settings), Problem);
     }

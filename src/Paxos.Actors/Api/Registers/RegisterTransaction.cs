@@ -7,7 +7,7 @@ namespace Paxos.Actors.Registers;
 /// <remarks>Each key may appear once in each branch, and all keys must be in one group. The values that are read may have 1 MiB together.</remarks>
 public sealed record RegisterTransaction
 {
-    /// <summary>A length that each of the three lists may always have. The checks and the longer branch may have 10,000 together.</summary>
+    /// <summary>Lists up to this length are always accepted. The checks and the longer branch may have 10,000 items together.</summary>
     public const int MaxItems = RegisterCommand.Transaction.MaxItems;
 
     /// <summary>The maximum size of all keys and values together. Each check and step counts 40 bytes more.</summary>

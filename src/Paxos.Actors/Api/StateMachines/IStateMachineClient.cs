@@ -86,7 +86,7 @@ public interface IStateMachineClient<TCommand, TResult>
     /// </param>
     /// <exception cref="ArgumentException">The members host no machine of this name.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
-    /// <exception cref="NotAppliedException">There is no leader, or a member has a version that does not support sessions.</exception>
+    /// <exception cref="NotAppliedException">There is no leader.</exception>
     /// <exception cref="OutcomeUnknownException">The session may open later. It then ends after its timeout.</exception>
     Task<IMachineSession<TCommand, TResult>> OpenSessionAsync(TimeSpan timeout, CancellationToken ct = default);
 }

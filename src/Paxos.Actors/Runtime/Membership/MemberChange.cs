@@ -42,7 +42,7 @@ internal abstract record MemberChange(NodeId Node)
         }
     }
 
-    /// <summary>Keeps the members, and moves to an epoch at which nodes of earlier versions see that their cluster was replaced.</summary>
+    /// <summary>Keeps the members, and moves to an epoch at which the nodes of the old cluster see that it was replaced.</summary>
     /// <param name="Old">The last configuration of the old cluster. Null: its members never changed.</param>
     public sealed record Succeed(NodeId Node, Configuration? Old) : MemberChange(Node)
     {

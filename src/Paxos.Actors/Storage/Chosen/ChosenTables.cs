@@ -89,9 +89,6 @@ internal sealed class ChosenTables : IDisposable
     /// <summary>The size of the pages that SQLite uses again before the file grows.</summary>
     public long FreeBytes => (long)Command("PRAGMA freelist_count").ExecuteScalar()! * PageBytes;
 
-    /// <summary>The size of the file after its next checkpoint.</summary>
-    public long FileBytes => (long)Command("PRAGMA page_count").ExecuteScalar()! * PageBytes;
-
     public bool IsBlank => SqliteFiles.Ask(Connection, "SELECT COUNT(*) FROM sqlite_master") is 0L;
 
     /// <summary>True if the last <see cref="ReadState"/> has found a state with a valid checksum, even one of another node.</summary>

@@ -17,7 +17,7 @@ internal static class JournalCommand
     {
         var directory = new PathArgument("DIRECTORY") { Description = "Data directory of a node that is not running" };
         var to = new ChoiceOption(
-            "--to", "journal", "segments (faster), sqlite (older versions can read it) or database", Segments, "sqlite", Database)
+            "--to", "journal", "segments (faster), sqlite or database", Segments, "sqlite", Database)
         {
             Required = true,
         };

@@ -26,14 +26,14 @@ public sealed class MixedNamesTests : IDisposable
     {
         var names = Names(kinds, isRandom);
         using var store = Filled("mixed", names);
-        var before = store.Tables.FileBytes;
+        var before = FileBytes(store);
 
         for (var kind = 0; kind < retired; kind++)
             _ = Retire(store, kind).Count();
 
         using var onlyKept = Filled("kept", AssertWhole(store, names));
-        Assert.InRange(store.Tables.FileBytes, 0, before * 1.02);
-        Assert.InRange(store.Tables.FileBytes - store.Tables.FreeBytes, 0, onlyKept.Tables.FileBytes * 1.5);
+        Assert.InRange(FileBytes(store), 0, before * 1.02);
+        Assert.InRange(FileBytes(store) - store.Tables.FreeBytes, 0, FileBytes(onlyKept) * 1.5);
     }
 
     [Fact]
@@ -61,13 +61,13 @@ public sealed class MixedNamesTests : IDisposable
         _ = Retire(store, 0).Count();
         store.RewriteInFormat2();
         using var onlyKept = Filled("kept", AssertWhole(store, names));
-        Assert.InRange(store.Tables.FileBytes - store.Tables.FreeBytes, onlyKept.Tables.FileBytes * 1.8, long.MaxValue);
+        Assert.InRange(FileBytes(store) - store.Tables.FreeBytes, FileBytes(onlyKept) * 1.8, long.MaxValue);
 
         _ = new StoreSweep(store, store.State.Retired).PackSteps().Count();
 
         AssertWhole(store, names);
         Assert.Empty(store.Tables.Gaps.CrowdedBlocks());
-        Assert.InRange(store.Tables.FileBytes - store.Tables.FreeBytes, 0, onlyKept.Tables.FileBytes * 1.5);
+        Assert.InRange(FileBytes(store) - store.Tables.FreeBytes, 0, FileBytes(onlyKept) * 1.5);
     }
 
     [Theory]
@@ -88,6 +88,8 @@ public sealed class MixedNamesTests : IDisposable
         var offline = new OfflineStore(folder["mixed"], folder.Path, default, marked: 30);
         Assert.Equal((10, isLost ? 1 : 2, isLost), (offline.Rows().Count(), offline.Retired.Items.Count, offline.Loss is not null));
     }
+
+    private static long FileBytes(ChosenStore store) => (long)SqliteFiles.Ask(store.Tables.Connection, "PRAGMA page_count")! * 4096;
 
     private static List<string> Names(int kinds, bool isRandom)
     {

@@ -67,7 +67,7 @@ internal sealed class LogSession
     }
 
     /// <param name="timeout">The log ends the session after this time without a command or a sign of life.</param>
-    /// <exception cref="NotAppliedException">There is no leader, or a member has a version that does not support this.</exception>
+    /// <exception cref="NotAppliedException">There is no leader.</exception>
     /// <exception cref="OutcomeUnknownException">The session may open later. It then ends after its timeout.</exception>
     public static async Task<LogSession> OpenAsync(ISessionCalls calls, TimeSpan timeout, CancellationToken ct)
     {
