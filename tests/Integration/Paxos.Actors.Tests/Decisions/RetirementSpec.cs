@@ -74,7 +74,7 @@ public sealed class RetirementSpec
     public Task The_ranges_have_a_limit_and_a_larger_range_makes_room() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1);
-        var (owner, prefix) = (cluster["a"].Status.Incarnation, $"old/{new string('x', 500)}");
+        var (owner, prefix) = (cluster["a"].Status.Incarnation!.Value, $"old/{new string('x', 500)}");
         await cluster.StopAsync("a");
         using (var store = new Actors.Storage.ChosenStore(cluster.StoreOf("a"), owner))
         {
