@@ -196,7 +196,7 @@ internal abstract record Command
         Apply m => $"{m.Session}/{m.Sequence} {m.Payload}",
         Keyed m => $"{m.Key} {m.Payload}",
         UseRules m => $"use rules {m.Number}",
-        UseSettings => "use settings",
+        UseSettings => "settings",
         UseVersion m => $"use version {m.Number}",
         Skip m => $"skip {m.Numbers}",
         Succeed m => $"succeed above {m.Succession.Floor}",

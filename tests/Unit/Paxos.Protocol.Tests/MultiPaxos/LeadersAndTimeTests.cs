@@ -118,12 +118,12 @@ public sealed class LeadersAndTimeTests
         Assert.Equal(["no-op"], cluster["a"].Applied);
         cluster.Rules = _ => LogRules.Newest;
         cluster.HearAll();
-        Assert.Equal(["no-op", $"use rules {LogRules.Newest} + use settings"], cluster["a"].Applied);
+        Assert.Equal(["no-op", $"use rules {LogRules.Newest} + settings"], cluster["a"].Applied);
         cluster.Kill("a");
         cluster.Elect("c");
         cluster.Restart("a");
         cluster.Submit("b", "one");
-        Assert.Equal(["no-op", $"use rules {LogRules.Newest} + use settings", "no-op", "one"], cluster["b"].Applied);
+        Assert.Equal(["no-op", $"use rules {LogRules.Newest} + settings", "no-op", "one"], cluster["b"].Applied);
     }
 
     [Fact]
