@@ -32,13 +32,13 @@ internal sealed record LeaseState(ulong Ticket, ulong Token, string Owner, strin
         return Read(ref reader);
     }
 
-    /// <summary>Returns the index of the last change that the answer to a query contains.</summary>
+    /// <summary>Returns the index of the last change that the answer to a query contains. 0 for a notification, which has none.</summary>
     /// <exception cref="FormatException">The bytes are invalid.</exception>
     public static ulong RevisionOf(Value answer)
     {
         var reader = new CanonicalReader(answer.Bytes.Span);
         Read(ref reader);
-        return reader.Number();
+        return reader.Remaining > 0 ? reader.Number() : 0;
     }
 
     public static LeaseState Read(ref CanonicalReader reader) =>

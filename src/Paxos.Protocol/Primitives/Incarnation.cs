@@ -16,7 +16,12 @@ public readonly record struct Incarnation : IComparable<Incarnation>
 
     public Incarnation(UInt128 number) => (high, low) = ((ulong)(number >> 64), (ulong)number);
 
-    public UInt128 Number => new(high, low);
+    public UInt128 Number
+    {
+        get => new(high, low);
+        // Without it, JSON reads the incarnations in a status as 0.
+        init => (high, low) = ((ulong)(value >> 64), (ulong)value);
+    }
 
     public static bool TryParse([NotNullWhen(true)] string? text, out Incarnation incarnation)
     {
