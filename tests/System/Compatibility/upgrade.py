@@ -19,7 +19,7 @@ EDITED = [
 # These say what the release has, so no step changes them.
 LISTS = ['docs/reference/openapi.json', 'src/*/reference.conf', 'tests/System/Paxos.Packages.Tests/PublicApi/*']
 # Pages about still earlier releases name what the release itself lacks.
-LEFT_OUT = ['docs/reference/changelog.md', 'docs/operations/earlier-builds.md', '*.png', '*.svg']
+LEFT_OUT = ['docs/reference/changelog.md', '*/earlier-builds.md', '*.png', '*.svg']
 
 
 class Invalid(Exception):

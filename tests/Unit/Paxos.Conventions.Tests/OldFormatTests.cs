@@ -28,7 +28,7 @@ public sealed class OldFormatTests
             [Replay, "Paxos.Actors/Storage/DataDirectory/AssumedSettingsFile.cs", "Paxos.Actors/Offline/NewCluster.cs"]
         },
         { @"\b\w*[rR]ules(\.Number)?\s*(is |:)?\s*[<>]=?\s*[1-9]", "if (board.Rules >= 5)", [] },
-        { @"\bconst \w+ \w*Rules\w* =", "const ulong FirstRulesWithSegments = 5;", [Configuration] },
+        { @"\bconst \w+ \w*Rules\w* =", "const ulong FirstRulesWithSegments = 5;", [Replay, Configuration] },
         { @"\b(OldIds|OldRecordReader|OldRecords)\b", "OldIds.WithName(id, name)", [Migrations] },
         { @"\b(InstanceNamed|ImportEnded)\b", "Write(new InstanceNamed(name))", [Migrations, "Paxos.Actors/Wire/"] },
         { @"Format2\b", "tables.HasFormat2", ["Paxos.Actors/Storage/Chosen/"] },

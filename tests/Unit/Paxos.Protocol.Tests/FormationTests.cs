@@ -17,7 +17,8 @@ public sealed class FormationTests
             [new Born(node.Identity), new GenesisAgreed(a.Formation.Genesis!), new Opened()], node.Journal));
         var id = (ulong)a.Identity.Incarnation.Number;
         Assert.Equal(
-            new Configuration(1, [a.Identity.Member, b.Identity.Member, c.Identity.Member], []) { ClusterId = id }, a.Formation.Genesis);
+            new Configuration(1, [a.Identity.Member, b.Identity.Member, c.Identity.Member], []) { ClusterId = id, HasStore = true },
+            a.Formation.Genesis);
     }
 
     [Fact]
