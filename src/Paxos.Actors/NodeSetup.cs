@@ -123,7 +123,7 @@ internal static class NodeSetup
             settings,
             directory.Identity.Member,
             setup.Transport ?? new AkkaTransport(system, setup.Users is not null),
-            JournalSetup.Open(system, settings, directory),
+            JournalSetup.Open(system, settings, directory, isSimulated: settings.Platform != Platform.Real || setup.Transport is ISimulatedTransport),
             board,
             meter,
             setup.Random ?? settings.Platform.Random,

@@ -43,6 +43,12 @@ public sealed class PaxosDatabaseOptions
     /// </summary>
     public string? Table { get; set; }
 
+    /// <summary>
+    /// True: you vouch that the database's storage keeps each write whole and without a sync, or that the data may be lost, as in a test
+    /// container. The node then accepts settings such as <c>fsync = off</c> and <c>innodb_doublewrite = OFF</c>. The default is false.
+    /// </summary>
+    public bool? TrustStorage { get; set; }
+
     /// <summary>The section of the app's configuration to which the options were bound, or null.</summary>
     internal IConfiguration? Source { get; set; }
 
@@ -59,6 +65,7 @@ public sealed class PaxosDatabaseOptions
         ("provider-name", Required(Provider, nameof(Provider), "PostgreSQL.15")),
         ("connection-string", Required(ConnectionString, nameof(ConnectionString), "Host=HOST;Database=NAME;Username=USER")),
         ("own-table", string.IsNullOrEmpty(Table)),
+        (DurabilityRisks.TrustSetting, TrustStorage),
         ("default", string.IsNullOrEmpty(Table) ? null : Hocon.Settings(("journal", Hocon.Settings(("table-name", CheckedTable(Table)))))));
 
     /// <summary>Returns the settings that the app's own HOCON may override. SQLite allows only one writer.</summary>

@@ -32,6 +32,7 @@ internal sealed class JournalWatch(NodeContext node) : UntypedActor, IWithTimers
                 Context.Parent.Tell(fault);
                 break;
             case JournalReport report:
+                node.Board.Storage.OnWritesForbidden(node.Journal.WhyNoWrites, log);
                 node.Board.Reported.Notices.Replace(NoticeTopic.Journal, report.Notices, log);
                 if (node.Journal.Findings.Any(finding => finding is { Question: JournalQuestion.TakesWrites, Answer: JournalAnswer.No }))
                     Context.Parent.Tell(new WriteTestWanted());

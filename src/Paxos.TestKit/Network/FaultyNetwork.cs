@@ -390,7 +390,7 @@ public sealed class FaultyNetwork
         public bool Route(ActorMessage message) => network.Send(link: null, message);
     }
 
-    private sealed class Link(FaultyNetwork network) : ITransport
+    private sealed class Link(FaultyNetwork network) : ISimulatedTransport
     {
         public IActorRef? Endpoint { get; private set; }
 

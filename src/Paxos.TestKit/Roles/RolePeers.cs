@@ -15,7 +15,7 @@ internal sealed record RolePeer(NodeId Id, IActorRef Sender, IActorRef Receiver,
 }
 
 /// <summary>The peers of one <see cref="RoleHarness"/>, and its transport to them.</summary>
-internal sealed class RolePeers : ITransport
+internal sealed class RolePeers : ISimulatedTransport
 {
     private ImmutableList<RolePeer> all = [];
     private IActorRef own = ActorRefs.Nobody;

@@ -36,6 +36,14 @@ public sealed class ConfigurationTests
         Assert.Equal((hasOwnTable, named), (plugin.GetBoolean("own-table"), plugin.GetString("default.journal.table-name")));
     }
 
+    [Fact]
+    public void A_user_vouches_for_the_storage_with_an_option_of_the_database()
+    {
+        var section = Section("Paxos:Database:Provider=PostgreSQL.15", "Paxos:Database:ConnectionString=Host=db", "Paxos:Database:TrustStorage=true");
+
+        Assert.True(akka.WithPaxos(section).Configuration.Value.GetBoolean("paxos.journal.trust-storage"));
+    }
+
     [Theory]
     [InlineData("Paxos:Database:Provider=", "has no Provider")]
     [InlineData("Paxos:Database:ConnectionString= ", "has no ConnectionString")]

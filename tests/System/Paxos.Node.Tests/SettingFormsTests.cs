@@ -94,7 +94,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Duration with { With = Heals }, "healing.", "replace-after evict-after stable-after"),
         (Number with { With = Heals }, "healing.", "voters max-learners"),
         (Text("b"), "", "cluster-role client.cluster"),
-        (On, "journal.", "own-table"),
+        (On, "journal.", "own-table trust-storage"),
         (Off, "sqlite-journal.", "auto-initialize"),
         (List("a", "b") with { With = $"{Discovers}\npaxos {{ node = a, address = \"h:1\" }}" }, "", "founders"),
         (Text("config") with { With = Discovers }, "", "discovery.method client.discovery.method"),
@@ -212,6 +212,8 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
             {
                 "zookeeper" => ZooKeeperOptions.Read(config),
                 "client" => new ClientSettings(client.System, config.GetConfig("paxos.client")),
+                "journal" when setting.EndsWith(DurabilityRisks.TrustSetting, StringComparison.Ordinal) =>
+                    new DurabilityRisks(new PluginSection("paxos.journal", config.GetConfig("paxos.journal"))).TrustsStorage,
                 "journal" => OwnTable.IsOn(new PluginSection("paxos.journal", config.GetConfig("paxos.journal"))),
                 "sqlite-journal" => new SqliteJournalSettings(config.GetConfig("paxos.sqlite-journal"), "paxos.sqlite-journal"),
                 "segment-journal" => new SegmentJournalSettings(config.GetConfig("paxos.segment-journal"), "paxos.segment-journal"),

@@ -29,6 +29,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     private long durable;
     private long writing;
     private bool hasDeletionMetDamage;
+    private bool hasGivenUp;
 
     protected JournaledActor(NodeContext node, string persistenceId)
     {
@@ -86,8 +87,14 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     /// <param name="onDurable">Runs in the actor when the journal has confirmed the event, in the order of the writes.</param>
     public void Write(Event @event, Action<Event> onDurable)
     {
-        // The node is refused, and is about to stop its roles.
-        if (!journal.TryBeginWrite())
+        // The actor's state already has the event, so this is a failed write. No later write may take its number.
+        if (!hasGivenUp && journal.WhyNoWrites is { } obstacle)
+        {
+            hasGivenUp = true;
+            OnPersistRejected(new IOException(obstacle), @event, durable + ++writing);
+        }
+        // If the node is refused, it is about to stop its roles.
+        if (hasGivenUp || !journal.TryBeginWrite())
             return;
         var since = Node.Meter.Time.GetTimestamp();
         writing++;

@@ -21,6 +21,9 @@ internal sealed class StorageHealth(Notices notices)
     /// <summary>The writer of the test for free space on the store's disk.</summary>
     public const string StoreDisk = "store-disk";
 
+    // Stands for all writers of the journal. It sorts first, because it is the cause of their failures.
+    private const string AllWriters = "";
+
     private readonly Lock gate = new();
     private volatile ImmutableSortedDictionary<string, Failure> failures =
         ImmutableSortedDictionary.Create<string, Failure>(StringComparer.Ordinal);
@@ -41,6 +44,14 @@ internal sealed class StorageHealth(Notices notices)
     /// <param name="group">The group whose log the writer belongs to, if any.</param>
     public void OnWriteFailed(string writer, string reason, ILoggingAdapter log, GroupId? group = null) =>
         Change(writer, earlier => new Failure(reason, (earlier?.Writes ?? 0) + 1, group), log);
+
+    /// <summary>The node knows that each write of the journal would fail, so it does not wait for one.</summary>
+    /// <param name="reason">Null: writes are allowed.</param>
+    public void OnWritesForbidden(string? reason, ILoggingAdapter log)
+    {
+        if (reason != TroubleOf(AllWriters))
+            Change(AllWriters, _ => reason is null ? null : new Failure(reason, Writes: 0), log);
+    }
 
     public void OnWritten(string writer, ILoggingAdapter log)
     {

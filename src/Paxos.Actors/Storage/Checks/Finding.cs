@@ -37,10 +37,16 @@ internal enum Flaw
 
     /// <summary>The server would not sync a commit, but the node makes it do so.</summary>
     CommitForced,
+
+    /// <summary>A crash loses commits.</summary>
     NotDurable,
 
-    /// <summary>Not durable, but earlier releases start with this setup, so it never stops a node.</summary>
+    /// <summary>Whether a crash loses commits depends on facts that the node cannot see.</summary>
     DurabilityAtRisk,
+    InMemory,
+
+    /// <summary>The text of the finding is the path of a file that was deleted or replaced.</summary>
+    FileLost,
     SecondProcess,
 
     /// <summary>A pooler shares the server's sessions among its clients, so no lock holds.</summary>

@@ -1,29 +1,56 @@
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 
 namespace Paxos.Actors.Storage;
 
 /// <summary>Decides what a node does about the answers of its journal, after the checks have mended what they can.</summary>
 /// <remarks>
-/// Invariant: every answer other than yes stops the node or raises a notice. The list of flaws that stop a node must not grow, because a
-/// setup that starts with one release must start with the next.
+/// Invariant: a node writes no record while it knows that a crash would lose it, or that the table is not its own. Each other answer than
+/// yes is a notice, because a check can fail on all nodes while their journals work.
 /// </remarks>
 internal static class JournalPolicy
 {
-    /// <summary>Returns why the node must not use its journal, or null.</summary>
-    /// <param name="managed">The dialect of a database that the node manages. Null: any other journal.</param>
-    /// <param name="isNew">True while a node without records is being started.</param>
-    public static string? WhyStop(IEnumerable<Finding> findings, Dialect? managed, bool isNew) => findings.FirstOrDefault(
-        finding => (finding.Flaw, managed) switch
-        {
-            (Flaw.NotDurable or Flaw.SecondProcess or Flaw.OtherOwner, Dialect.Postgres) => true,
-            (Flaw.UnfitTable, not null) => isNew,
-            _ => false,
-        })?.Text;
+    /// <param name="isNew">
+    /// True if the table has no records of the node yet, so that another table costs nothing. An unfit table refuses records instead of
+    /// losing them, so a node that has some there goes on.
+    /// </param>
+    /// <exception cref="PaxosConfigurationException">The node must not start.</exception>
+    public static void Admit(IEnumerable<Finding> findings, bool isNew)
+    {
+        var refusals = findings.Where(finding =>
+            finding.Flaw is Flaw.NotDurable or Flaw.SecondProcess or Flaw.OtherOwner || (isNew && finding.Flaw == Flaw.UnfitTable));
+        if (refusals.FirstOrDefault() is { } refusal)
+            throw new PaxosConfigurationException(refusal.Text);
+    }
 
-    /// <summary>Returns the notices for a node that goes on.</summary>
+    /// <summary>Like <see cref="Admit"/>, for a node whose peers rely on its votes.</summary>
+    /// <inheritdoc cref="Admit" path="/exception"/>
+    public static void RefuseMemory(IEnumerable<Finding> findings)
+    {
+        if (findings.FirstOrDefault(finding => finding.Flaw == Flaw.InMemory) is { } memory)
+        {
+            throw new PaxosConfigurationException(
+                $"{memory.Text} It needs paxos.single-node or the test kit. Otherwise, use a journal in the data directory or in a database.");
+        }
+    }
+
+    /// <summary>Returns why a running node must write nothing until the cause is gone, or null.</summary>
+    public static string? WhyNoWrites(IEnumerable<Finding> findings) => findings.FirstOrDefault(finding => finding.Flaw == Flaw.NotDurable)?.Text;
+
+    /// <summary>Returns why a running node must stop for good, or null. After these faults, its memory and its journal may differ.</summary>
+    public static Fatal? FaultOf(IEnumerable<Finding> findings) => findings
+        .Select(finding => finding.Flaw switch
+        {
+            Flaw.SecondProcess or Flaw.OtherOwner => new Damaged(finding.Text),
+            Flaw.FileLost => new FileLost(finding.Text),
+            _ => (Fatal?)null,
+        })
+        .FirstOrDefault(fault => fault is not null);
+
+    /// <summary>Returns the notices for a node that goes on. <see cref="WhyNoWrites"/> is a notice of the node's storage instead.</summary>
     public static IReadOnlyList<Notice> NoticesOf(string journal, IReadOnlyList<Finding> findings) =>
     [
-        .. findings.Where(finding => finding.Flaw is not (Flaw.None or Flaw.Unchecked)).Select(finding => NoticeOf(journal, finding)),
+        .. findings.Where(finding => finding.Flaw is not (Flaw.None or Flaw.Unchecked or Flaw.NotDurable)).Select(finding => NoticeOf(journal, finding)),
         .. findings.Where(finding => finding.Flaw == Flaw.Unchecked).ToList() is [_, ..] open ? [Unchecked(journal, open)] : (Notice[])[],
     ];
 

@@ -16,7 +16,12 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
     // Set once the check has left its connection to the plugin.
     private IReadOnlyList<Finding>? final;
 
+    // A check that fails does not show that this flaw is mended.
+    private Finding? notDurable;
+
     protected Identity Owner => owner;
+
+    protected DurabilityRisks Risks { get; } = new(database.Plugin);
 
     protected string UseAnother =>
         $"Give this node a database or a schema of its own ({Database.Plugin.Path}.connection-string), or another table (the option "
@@ -30,6 +35,9 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
         if (!Database.IsOpen || WhyNoRoom() is not { } cause)
             return findings;
         Database.Dispose();
+        // The node writes nothing meanwhile, and must notice the cure.
+        if (notDurable is not null)
+            return findings;
         var kept = findings.Where(finding => finding.Answer != JournalAnswer.Yes || finding.Question == ReadsCommitted);
         return final = Finding.AllUncheckedBut(cause, [.. kept.Select(WithRestart)]);
 
@@ -54,9 +62,6 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
         $"The journal {Name} is in use by another process. Stop that process, or give this node a database or a schema of its own "
         + $"({Database.Plugin.Path}.connection-string).");
 
-    protected Finding NotDurable(string remedy) =>
-        Finding.No(IsDurable, Flaw.NotDurable, $"The journal {Name} is not durable, so a crash can lose acknowledged writes. {remedy}");
-
     private List<Finding> AskAll(bool isNewConnection)
     {
         _ = Database.Connection;
@@ -68,7 +73,8 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
             return LastWith(writes);
         }
         var obstacle = isNewConnection ? Prepare() : null;
-        var (durable, onlyWriter) = (Try(IsDurable, AskDurable), Try(IsOnlyWriter, AskOnlyWriter));
+        var (durable, onlyWriter) = (Try(IsDurable, AskDurable, notDurable), Try(IsOnlyWriter, AskOnlyWriter));
+        notDurable = durable.Flaw == Flaw.NotDurable ? durable : null;
         if (obstacle is not null)
             ofTable = [obstacle];
         else if (isNewConnection || ++looks % LooksPerTableCheck == 0)
@@ -126,7 +132,7 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
             + "Give this node a table of its own, see 'A table of its own' in docs/operations/journal.md.");
 
     // A proxy or a restricted user may refuse a query that the plugin does not need.
-    private Finding Try(JournalQuestion question, Func<Finding> ask)
+    private Finding Try(JournalQuestion question, Func<Finding> ask, Finding? known = null)
     {
         try
         {
@@ -134,7 +140,7 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
         }
         catch (Exception e) when (e is DbException or IOException or UnauthorizedAccessException && Database.IsOpen)
         {
-            return Finding.Unchecked(question, $"The check has failed: {e.Message}");
+            return known ?? Finding.Unchecked(question, $"The check has failed: {e.Message}");
         }
     }
 }

@@ -1,17 +1,18 @@
 using System.Data.Common;
 using System.IO.Hashing;
 using System.Text;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using static Paxos.Actors.Storage.JournalQuestion;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>Checks MariaDB or MySQL, and holds a named lock that reveals a copy of the node.</summary>
+/// <summary>Checks MariaDB or MySQL, and holds a named lock that keeps a copy of the node out.</summary>
 /// <remarks>The lock and the settings are in a session that no pool has, so they end with the connection of this check.</remarks>
 internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : LiveCheck(database, owner)
 {
     // If the machine of the last process has failed, the server frees its lock after this time. By default, it would take hours.
-    private const int IdleSeconds = 30;
+    private const int IdleSeconds = 10;
 
     private const string DefaultPoolSize = "100";
 
@@ -20,6 +21,9 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
 
     private object? packetBytes;
     private object? serverMode;
+
+    // A second lock of the session that has the node's lock. It tells a connection that this process has lost from that of a copy.
+    private string? mark;
 
     /// <summary>
     /// The server's max_allowed_packet at the first look, if it is too small for large records in Base64, and plain bytes come back
@@ -68,19 +72,19 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
         }
         if (sendsRawBytes && !KeepsRawBytes())
         {
-            return Finding.No(IsDurable, Flaw.UnfitTable,
+            return Finding.No(IsDurable, Flaw.NotDurable,
                 $"The journal {Name} stores other bytes than this node sends, so the node cannot read its records after a restart. The "
                 + $"driver and the server disagree about NO_BACKSLASH_ESCAPES, and {Database.Plugin.Path}.class is changed, so the node "
                 + "cannot mend that. Remove that setting, or make sql_mode agree with NoBackslashEscapes in the connection string.");
         }
-        var remedies = MySqlDurability.Remedies(Database).ToList();
+        var risks = MySqlDurability.Risks(Database).ToList();
         var engine = Database.Ask(
             "SELECT engine FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = @p0", Database.TableName);
         if (engine is string and not "InnoDB")
-            remedies.Add($"Run: ALTER TABLE {Database.Table} ENGINE = InnoDB;");
-        return remedies.Count > 0 ? NotDurable(string.Join(' ', remedies))
-            : engine is DBNull ? Finding.Unchecked(IsDurable, $"{Database.Table} is a view, which hides the engine of its table")
-            : Finding.Yes(IsDurable);
+            risks.Add(new(LossOfCommits.Always, $"Run: ALTER TABLE {Database.Table} ENGINE = InnoDB;"));
+        return Risks.Weigh(Name, risks) ?? (engine is DBNull
+            ? Finding.Unchecked(IsDurable, $"{Database.Table} is a view, which hides the engine of its table")
+            : Finding.Yes(IsDurable));
     }
 
     protected override Finding AskOnlyWriter()
@@ -88,10 +92,19 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
         // All databases of a server share the names of locks.
         var table = XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{Database.Connection.Database}/{Database.TableName}"));
         var name = $"paxos-{Owner.Incarnation}-{table:x16}";
-        if (Database.Ask("SELECT IS_USED_LOCK(@p0) = CONNECTION_ID()", name) is 1 or 1L)
+        if (mark is not null && Database.Ask("SELECT IS_USED_LOCK(@p0) = IS_USED_LOCK(@p1)", name, mark) is 1 or 1L)
             return Finding.Yes(IsOnlyWriter);
+        mark = $"paxos-{Platform.Real.UniqueName()}";
         Database.Run($"SET SESSION wait_timeout = {IdleSeconds}");
-        return Database.Ask("SELECT GET_LOCK(@p0, 0)", name) is 1 or 1L ? Finding.Yes(IsOnlyWriter) : SecondProcess();
+        Database.Run("SELECT GET_LOCK(@p0, 0)", mark);
+        // Only a start can follow a failed machine. Later, the server may just be ending a connection of this process.
+        var seconds = IsFirstLook ? IdleSeconds + 2 : 1;
+        Database.TimeoutSeconds = TimeoutSeconds + seconds;
+        var answer = Database.Ask($"SELECT GET_LOCK(@p0, {seconds})", name);
+        Database.TimeoutSeconds = TimeoutSeconds;
+        return answer is DBNull ? Finding.Unchecked(IsOnlyWriter, "The server has interrupted the request for the lock")
+            : JournalDatabase.Number(answer!) == 1 ? Finding.Yes(IsOnlyWriter)
+            : SecondProcess();
     }
 
     private bool KeepsRawBytes()

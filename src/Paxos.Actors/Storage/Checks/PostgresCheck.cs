@@ -92,17 +92,12 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         key = LockKey();
         if (pluginConnectionString is null)
             ConfigurePlugin();
-        if (!IsManaged)
-        {
-            EndEarlierLock();
-            return null;
-        }
         var obstacle = WaitForLock();
-        counted = Count();
+        counted = IsManaged ? Count() : null;
         return obstacle;
     }
 
-    protected override Finding AskDurable() => PostgresDurability.Ask(Database, Name, isCommitPinned: takesOptions || setsLocally);
+    protected override Finding AskDurable() => PostgresDurability.Ask(Database, Name, Risks, isCommitPinned: takesOptions || setsLocally);
 
     protected override Finding AskOnlyWriter()
     {

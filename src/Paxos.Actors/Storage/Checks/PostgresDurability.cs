@@ -1,4 +1,5 @@
 using static Paxos.Actors.Storage.JournalQuestion;
+using static Paxos.Actors.Storage.LossOfCommits;
 
 namespace Paxos.Actors.Storage;
 
@@ -10,6 +11,8 @@ namespace Paxos.Actors.Storage;
 internal static class PostgresDurability
 {
     public const string CommitSetting = PostgresWrites.CommitSetting;
+
+    private const string EndSessions = "Then end the open sessions of the journal's user, for example by a restart of the pooler.";
 
     private const string OfSession = $"SELECT current_setting('fsync'), current_setting('{CommitSetting}')";
 
@@ -34,39 +37,37 @@ internal static class PostgresDurability
         """;
 
     /// <param name="isCommitPinned">True if the plugin's connections or transactions turn synchronous_commit on.</param>
-    public static Finding Ask(JournalDatabase database, string journal, bool isCommitPinned)
+    public static Finding Ask(JournalDatabase database, string journal, DurabilityRisks judge, bool isCommitPinned)
     {
         var session = database.Query(OfSession).Single();
         var isCommitOff = session[1] is "off";
-        if ((session[0] is "off" ? "fsync" : isCommitOff && !isCommitPinned ? CommitSetting : null) is { } setting)
-        {
-            return Finding.No(IsDurable, Flaw.NotDurable,
-                $"The PostgreSQL database {database.Name} has the setting {setting} = off, so a power failure would lose what this node "
-                + "promised. Turn it on, run 'sync' on the database's machine, and start this node again.");
-        }
+        List<Risk> risks = [];
+        if (session[0] is "off")
+            risks.Add(new(WithoutSync, "The PostgreSQL server has fsync = off. Turn it on, and run 'sync' on the server's machine."));
+        if (isCommitOff && !isCommitPinned)
+            risks.Add(new(Always, $"Its sessions have {CommitSetting} = off. Turn it on. {EndSessions}"));
+        // A query of the catalog that fails must not hide these.
+        if (judge.Weigh(journal, risks) is { } certain)
+            return certain;
         var row = database.Query(OfCatalog, database.Schema ?? "", database.TableName).Single();
         var (source, stored, alterRole, fullPages, syncRetry, setLogged) = (row[0], row[1] as string, row[2], row[3], row[4], row[5]);
         // A startup option of the app overrides the catalog too.
         var isOffForNew = source is not "client" && stored is "off" or "false" or "no" or "0";
         // If the session has a setting that was removed since, it hides the server's value, which new sessions get.
         var isUnknownForNew = stored is null && source is "database user" or "user" or "database" or "global";
-        List<string> risks = [];
         if (!isCommitPinned && (isOffForNew || isUnknownForNew))
         {
-            risks.Add($"New sessions {(isOffForNew ? "have" : "may have")} {CommitSetting} = off. "
-                + $"Run: {alterRole} SET {CommitSetting} = on; Then restart this node, and its pooler if it has one.");
+            risks.Add(new(isOffForNew ? Always : Sometimes, $"New sessions {(isOffForNew ? "have" : "may have")} {CommitSetting} = off. "
+                + $"Run: {alterRole} SET {CommitSetting} = on; {EndSessions}"));
         }
         if (fullPages is "off")
-            risks.Add("The server has full_page_writes = off. Turn it on, unless the storage never writes a part of a page, as with ZFS.");
+            risks.Add(new(OnSomeStorage, "The server has full_page_writes = off. Turn it on."));
         if (syncRetry is "on")
-            risks.Add("The server has data_sync_retry = on, so it goes on after a failed sync. Turn it off, and restart the server.");
+            risks.Add(new(OnSomeStorage, "The server has data_sync_retry = on, so it goes on after a failed sync. Turn it off, and restart the server."));
         if (setLogged is string statements)
-            risks.Add($"The table is unlogged, so a crash empties it. Run: {statements}");
-        if (risks.Count > 0)
-        {
-            return Finding.No(IsDurable, Flaw.DurabilityAtRisk,
-                $"The journal {journal} can lose acknowledged writes in a crash. {string.Join(' ', risks)}");
-        }
+            risks.Add(new(Always, $"The table is unlogged, so a crash empties it. Run: {statements}"));
+        if (judge.Weigh(journal, risks) is { } flaw)
+            return flaw;
         if (row[6] is string indirect)
             return Finding.Unchecked(IsDurable, $"{indirect} is a view or a foreign table, which hides how its rows are stored");
         return !isCommitOff && !isOffForNew ? Finding.Yes(IsDurable) : new Finding(IsDurable, JournalAnswer.Yes, Flaw.CommitForced,

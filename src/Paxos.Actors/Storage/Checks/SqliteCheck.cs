@@ -25,7 +25,7 @@ internal sealed class SqliteCheck(JournalDatabase database, Identity owner) : Li
     protected override int TimeoutSeconds => 1;
 
     public static Finding InMemory(string journal) => Finding.No(
-        IsDurable, Flaw.NotDurable, $"The journal {journal} is in memory, so a restart loses acknowledged writes. Use it only in tests.");
+        IsDurable, Flaw.InMemory, $"The journal {journal} is in memory, so a restart loses acknowledged writes. Use it only in tests.");
 
     public override void Dispose()
     {
@@ -49,15 +49,11 @@ internal sealed class SqliteCheck(JournalDatabase database, Identity owner) : Li
         if (IsInMemory)
             return InMemory(Database.Plugin.Path);
         if (held?.FindLost() is { } lost)
-        {
-            return NotDurable(
-                $"The file {lost} was deleted or replaced. Take a backup before this node restarts, and keep its data directory. Replace "
-                + "the node only while a majority serves without it. Otherwise, stop the clients before the backup, and restore it.");
-        }
+            return Finding.No(IsDurable, Flaw.FileLost, lost);
         if (!isLogSynced && WhyNoLog() is { } why)
-            return NotDurable($"The node cannot give the file a write-ahead log ({why}). Put it on a local disk, and unlock it.");
+            return DurabilityRisks.NotDurable(Name, $"The node cannot give the file a write-ahead log ({why}). Put it on a local disk, and unlock it.");
         return JournalDatabase.Number(Database.Ask("PRAGMA synchronous")!) < SqliteFiles.Full
-            ? NotDurable("Let its connections use PRAGMA synchronous = FULL.")
+            ? DurabilityRisks.NotDurable(Name, "Let its connections use PRAGMA synchronous = FULL.")
             : Finding.Yes(IsDurable);
     }
 

@@ -69,9 +69,8 @@ internal static class Drivers
     }
 
     /// <summary>
-    /// Returns true if the node creates, counts and may refuse the table. Other names for the same driver, such as Npgsql, get only
-    /// warnings. Earlier releases start with them whatever the checks find. They also count no records there, so after a rollback
-    /// the peers would take the node for an older copy.
+    /// Returns true if the node creates and counts the table. With other names for the same driver, such as Npgsql, release 0.4.0 counts
+    /// no records, so after a rollback the peers would take the node for an older copy.
     /// </summary>
     public static bool IsManaged(string provider) => DialectOf(provider) is Dialect.Postgres or Dialect.MySql;
 

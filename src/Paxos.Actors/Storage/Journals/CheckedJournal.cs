@@ -25,9 +25,8 @@ internal abstract class CheckedJournal(string name, string plugin, ulong? events
         {
             throw check.Database.Unusable(e);
         }
-        return JournalPolicy.WhyStop(findings, check.Database.Dialect, isNew: check.MayCreateTable) is { } why
-            ? throw new PaxosConfigurationException(why)
-            : findings;
+        JournalPolicy.Admit(findings, isNew: check.MayCreateTable);
+        return findings;
     }
 
     // Another thread waits for a server.
@@ -68,8 +67,7 @@ internal abstract class CheckedJournal(string name, string plugin, ulong? events
         var written = Events.Current;
         Findings = check.Look();
         FollowUser();
-        var why = JournalPolicy.WhyStop(Findings, check.IsManaged ? check.Database.Dialect : null, isNew: false);
-        return new JournalReport(Notices, why is null ? FindLoss(written) : new Damaged(why));
+        return new JournalReport(Notices, JournalPolicy.FaultOf(Findings) ?? FindLoss(written));
     }
 
     // Settings and rights depend on the user, so the check needs the same one as the plugin. The server has until the next look to release

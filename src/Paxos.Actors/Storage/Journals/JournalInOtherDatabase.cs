@@ -7,7 +7,7 @@ namespace Paxos.Actors.Storage;
 
 /// <summary>
 /// A table that the node checks, but neither creates nor counts: in a SQLite file that the app has chosen, behind the app's DataOptions,
-/// or in an unknown database. No answer keeps such a node from starting.
+/// or in an unknown database. Such a node also starts while the database is down.
 /// </summary>
 internal sealed class JournalInOtherDatabase(string name, string plugin, DatabaseCheck check)
     : CheckedJournal(name, plugin, events: null, check)
@@ -15,11 +15,10 @@ internal sealed class JournalInOtherDatabase(string name, string plugin, Databas
     private PooledSqlite? Pool { get; init; }
 
     /// <param name="options">The plugin's connection. It has a connection string.</param>
+    /// <exception cref="Exceptions.PaxosConfigurationException">The policy refuses the answers of the database.</exception>
     public static JournalInOtherDatabase Open(ActorSystem system, DataDirectory directory, PluginSection plugin, DataOptions options)
     {
         var database = new JournalDatabase(plugin, options, Drivers.DialectOf(options));
-        var sqlite = plugin.IsOurs ? null : SettingsOfMicrosoftDriver(database);
-        var pool = sqlite is null ? null : new PooledSqlite(database.ConnectionString, file: null);
         DatabaseCheck check = database.Dialect switch
         {
             Dialect.Sqlite => new SqliteCheck(database, directory.Identity),
@@ -27,9 +26,13 @@ internal sealed class JournalInOtherDatabase(string name, string plugin, Databas
             Dialect.MySql => new MySqlCheck(database, directory.Identity),
             _ => new UnknownDatabaseCheck(database),
         };
+        var sqlite = plugin.IsOurs ? null : SettingsOfMicrosoftDriver(database);
+        var pool = sqlite is null ? null : new PooledSqlite(database.ConnectionString, file: null);
         try
         {
             var findings = check.Look();
+            // The plugin creates the table later.
+            JournalPolicy.Admit(findings, isNew: false);
             (check as PostgresCheck)?.FixPluginConnection();
             // SQLite reads uncommitted rows only from a shared cache. Without one, any other level would only make reads wait for writes.
             var isClean = plugin.IsOurs || sqlite is { Cache: not SqliteCacheMode.Shared };

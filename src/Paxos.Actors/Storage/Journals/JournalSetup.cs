@@ -13,8 +13,9 @@ namespace Paxos.Actors.Storage;
 internal static class JournalSetup
 {
     /// <summary>Checks the journal before its plugin opens it.</summary>
+    /// <param name="isSimulated">True if the node belongs to a cluster of the test kit.</param>
     /// <exception cref="PaxosConfigurationException">The node must not start with this journal.</exception>
-    public static NodeJournal Open(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
+    public static NodeJournal Open(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory, bool isSimulated)
     {
         var plugin = ReadSection(system, settings, directory);
         if (IsInDirectory(system, plugin, directory))
@@ -23,6 +24,8 @@ internal static class JournalSetup
         var journal = OpenOutside(system, table.Plugin, directory, settings.Time);
         try
         {
+            if (!isSimulated && !settings.IsSingleNode)
+                JournalPolicy.RefuseMemory(journal.Findings);
             table.Remember();
             return journal;
         }

@@ -41,7 +41,18 @@ internal abstract class NodeJournal(string name, string plugin, ulong? events) :
     public JournalEnds? Ends { get; protected init; }
 
     /// <summary>The answers to the five questions, from the last look.</summary>
-    public required IReadOnlyList<Finding> Findings { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    public required IReadOnlyList<Finding> Findings
+    {
+        get => Volatile.Read(ref field);
+        set
+        {
+            WhyNoWrites = JournalPolicy.WhyNoWrites(value);
+            Volatile.Write(ref field, value);
+        }
+    }
+
+    /// <summary>Why no role may write at present, with the remedy. Null: the journal is not known to lose a record.</summary>
+    public string? WhyNoWrites { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>What the operator should know about the <see cref="Findings"/>.</summary>
     public virtual IReadOnlyList<Notice> Notices => JournalPolicy.NoticesOf(Name, Findings);

@@ -23,6 +23,9 @@ internal sealed class RoleJournal
     /// <inheritdoc cref="NodeJournal.Name"/>
     public string Name { get; }
 
+    /// <inheritdoc cref="NodeJournal.WhyNoWrites"/>
+    public string? WhyNoWrites => journal.WhyNoWrites;
+
     // Segments record their end themselves.
     private bool IsInSegments => Plugin != journal.Plugin;
 

@@ -2,6 +2,7 @@ using Akka.Configuration;
 using LinqToDB;
 using LinqToDB.Data;
 using MySqlConnector;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
 using Paxos.MariaDb;
 using Paxos.Postgres;
@@ -15,6 +16,7 @@ namespace Paxos.Actors.Tests;
 public sealed class JournalAnswersSpec(MariaDbServer mariaDb) : IClassFixture<MariaDbServer>, IDisposable
 {
     private const string Unknown = "SQL Server, any other database";
+    private const string Alone = "paxos.single-node = on\n";
 
     private static readonly Dictionary<string, string> Manual = File
         .ReadAllText(Path.Combine(Repository.Root, "docs", "operations", "journal.md"))
@@ -90,20 +92,39 @@ public sealed class JournalAnswersSpec(MariaDbServer mariaDb) : IClassFixture<Ma
         Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
     }
 
+    [Fact]
+    public Task A_copy_of_a_node_on_a_SQLite_file_is_refused() => A_copy_of_a_running_node_is_refused_until_it_is_the_only_writer("file");
+
+    // A refusal waits until the server would have noticed a failed machine.
     [PostgresTheory]
     [InlineData("postgres by options")]
+    [InlineData("Npgsql")]
     [InlineData("mariadb")]
-    [InlineData("file")]
-    public async Task A_copy_of_a_running_node_warns_until_it_is_the_only_writer(string setup)
+    [InlineData("mariadb by options")]
+    [Trait("Tier", "nightly")]
+    public async Task A_copy_of_a_running_node_is_refused_until_it_is_the_only_writer(string setup)
     {
         var (settings, options) = await SettingsAsync(setup);
-        await using var original = await AppNode.StartAsync(directory["a"], settings, options);
+        await using (var original = await AppNode.StartAsync(directory["a"], settings, options))
+        {
+            var refusal = await Assert.ThrowsAsync<PaxosConfigurationException>(
+                () => AppNode.StartCopyAsync(directory["a"], directory["copy"], settings, options));
 
-        await using var copy = await AppNode.StartCopyAsync(directory["a"], directory["copy"], settings, options);
+            Assert.Contains("is in use by another process", refusal.Message);
+            await original.Paxos.Register<string>("lamp").WriteAsync("on");
+        }
+        await using var copy = await AppNode.StartAsync(directory["copy"], settings, options);
+        Assert.Equal("on", (await copy.Paxos.Register<string>("lamp").ReadAsync())?.Value);
+    }
 
-        Assert.Contains("is in use by another process", Assert.Single(copy.Notices));
-        await original.DisposeAsync();
-        await copy.HasNoNoticeAsync();
+    [Theory]
+    [InlineData("inmem")]
+    [InlineData("memory")]
+    public async Task A_member_of_a_cluster_refuses_a_journal_in_memory(string setup)
+    {
+        var (settings, _) = await SettingsAsync(setup);
+
+        Assert.Matches("is in memory.*paxos.single-node", await AppNode.RefusalAsync(directory["a"], $"{settings}\npaxos.single-node = off"));
     }
 
     [Fact]
@@ -164,8 +185,8 @@ public sealed class JournalAnswersSpec(MariaDbServer mariaDb) : IClassFixture<Ma
             "unknown" => ($"{AppNode.Sql(UnknownProvider.Name, await MariaDbAsync())}\npaxos.journal.auto-initialize = off", null),
             "factory" => ("paxos.journal.auto-initialize = off", WithFactory(await MariaDbAsync())),
             "plugin" => (OtherJournal.Settings(file), null),
-            "inmem" => ("paxos.journal-plugin = akka.persistence.journal.inmem", null),
-            _ => (AppNode.Sql(ProviderName.SQLiteMS, $"Data Source={name};Mode=Memory;Cache=Shared"), null),
+            "inmem" => ($"{Alone}paxos.journal-plugin = akka.persistence.journal.inmem", null),
+            _ => (Alone + AppNode.Sql(ProviderName.SQLiteMS, $"Data Source={name};Mode=Memory;Cache=Shared"), null),
         };
 
         static DataOptions Options(string provider, string connection) => new DataOptions().UseConnectionString(provider, connection);

@@ -20,24 +20,24 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
     private readonly TemporaryDirectory directory = new();
     private readonly string database = $"d{Guid.NewGuid():N}";
 
-    public static TheoryData<string, string?> ServerOptions
+    public static TheoryData<string, string?, bool> ServerOptions
     {
         get
         {
-            var rows = new TheoryData<string, string?>
+            var rows = new TheoryData<string, string?, bool>
             {
-                { "--innodb-flush-method=nosync", "innodb_flush_method = O_DIRECT" },
-                { "--innodb-flush-method=littlesync", "innodb_flush_method = O_DIRECT" },
-                { "--innodb-flush-method=O_DIRECT_NO_FSYNC", "innodb_flush_method = O_DIRECT" },
-                { "--innodb-doublewrite=0", "innodb_doublewrite = ON" },
-                { "--innodb-doublewrite=false", "innodb_doublewrite = ON" },
-                { "--log-bin=log --server-id=1 --sync-binlog=0", "sync_binlog = 1" },
-                { "--log-bin=log --server-id=1 --sync-binlog=0 --innodb-flush-log-at-trx-commit=2", "commit = 1. Set sync_binlog = 1" },
+                { "--innodb-flush-method=nosync", "innodb_flush_method = O_DIRECT", true },
+                { "--innodb-flush-method=littlesync", "innodb_flush_method = O_DIRECT", true },
+                { "--innodb-flush-method=O_DIRECT_NO_FSYNC", "innodb_flush_method = O_DIRECT", false },
+                { "--innodb-doublewrite=0", "innodb_doublewrite = ON", false },
+                { "--innodb-doublewrite=false", "innodb_doublewrite = ON", false },
+                { "--log-bin=log --server-id=1 --sync-binlog=0", "sync_binlog = 1", true },
+                { "--log-bin=log --server-id=1 --sync-binlog=0 --innodb-flush-log-at-trx-commit=2", "commit = 1. Set sync_binlog = 1", true },
             };
             if (IsMariaDb)
             {
-                rows.Add("--innodb-force-recovery=1", "innodb_force_recovery = 0");
-                rows.Add("--log-bin=log --server-id=1 --sync-binlog=0 --innodb-flush-log-at-trx-commit=3", null);
+                rows.Add("--innodb-force-recovery=1", "innodb_force_recovery = 0", false);
+                rows.Add("--log-bin=log --server-id=1 --sync-binlog=0 --innodb-flush-log-at-trx-commit=3", null, false);
             }
             return rows;
         }
@@ -197,7 +197,7 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
     [Theory]
     [MemberData(nameof(ServerOptions))]
     [Trait("Tier", "nightly")]
-    public async Task A_node_warns_if_the_options_of_its_server_give_up_durability(string options, string? remedy)
+    public async Task A_node_refuses_or_warns_if_the_options_of_its_server_give_up_durability(string options, string? remedy, bool isRefused)
     {
         List<string> commandLine = [];
         using var own = new MariaDbServer { Options = commandLine };
@@ -209,11 +209,17 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
             commandLine.AddRange(options.Split(' '));
             await own.InitializeAsync();
             await own.RunAsync($"CREATE DATABASE {database}");
-            await using var node = await StartAsync("settings", own.ConnectionString(database));
+            var settings = AppNode.Sql(MariaDbServer.Provider, own.ConnectionString(database));
+            IReadOnlyList<string> said;
+            await using (var node = isRefused ? null : await AppNode.StartAsync(directory["a"], settings))
+                said = node?.Notices ?? [await AppNode.RefusalAsync(directory["a"], settings)];
             if (remedy is null)
-                Assert.Empty(node.Notices);
+                Assert.Empty(said);
             else
-                Assert.Contains(remedy, Assert.Single(node.Notices));
+                Assert.Contains(remedy, Assert.Single(said));
+
+            await using var trusting = await AppNode.StartAsync(directory["a"], $"{settings}\npaxos.journal.trust-storage = on");
+            Assert.Equal(said.Where(text => !text.Contains("paxos.journal.trust-storage", StringComparison.Ordinal)), trusting.Notices);
         }
         finally
         {
@@ -236,7 +242,7 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
     }
 
     [Fact]
-    public async Task A_setting_of_this_kind_of_server_is_a_warning_until_it_is_durable_again()
+    public async Task A_setting_of_this_kind_of_server_is_in_the_status_until_it_is_durable_again()
     {
         var (change, remedy, words) = IsMariaDb
             ? ("SET GLOBAL sync_frm = OFF", "SET GLOBAL sync_frm = ON", "sync_frm = ON")

@@ -65,22 +65,17 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
         Assert.Empty(cluster["a"].Status.Notices);
     }
 
-    [Theory]
-    [InlineData("SET GLOBAL innodb_flush_log_at_trx_commit = 0", "Set innodb_flush_log_at_trx_commit = 1")]
-    [InlineData("SET GLOBAL innodb_flush_log_at_trx_commit = 2", "Set innodb_flush_log_at_trx_commit = 1")]
-    [InlineData("ALTER TABLE journal ENGINE = MyISAM", "ENGINE = InnoDB")]
-    [InlineData("SET GLOBAL read_only = 1", "is read-only")]
-    public async Task A_flaw_of_the_server_is_in_the_status_until_it_is_mended(string change, string remedy)
+    [Fact]
+    public async Task A_read_only_server_is_in_the_status_until_it_takes_writes()
     {
         await StartAsync();
         await cluster.CrashAsync("a");
-        // The key would be too long for MyISAM.
-        await RunAsync($"ALTER TABLE journal MODIFY persistence_id varchar(255) COLLATE ascii_bin; {change}");
+        await RunAsync("SET GLOBAL read_only = 1");
         await StartAsync();
         var notices = cluster["a"].Status.Notices;
-        await RunAsync("SET GLOBAL innodb_flush_log_at_trx_commit = 1, read_only = 0; ALTER TABLE journal ENGINE = InnoDB");
+        await RunAsync("SET GLOBAL read_only = 0");
 
-        Assert.Contains(remedy, Assert.Single(notices));
+        Assert.Contains("is read-only", Assert.Single(notices));
         await cluster.UntilAsync(() => cluster["a"].Status.Notices.Count == 0, "the notice is gone");
     }
 

@@ -1,6 +1,7 @@
 using LinqToDB;
 using Microsoft.Data.Sqlite;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Tests.Healing;
 using Paxos.TestKit.Clusters;
@@ -63,14 +64,12 @@ public sealed class OutsideSqliteSpec : IDisposable
 
     [UnixFact]
     [Trait("Tier", "ci")]
-    public async Task A_file_that_cannot_have_a_write_ahead_log_gets_a_warning()
+    public async Task A_file_that_cannot_have_a_write_ahead_log_is_refused()
     {
         // Like a network file system, this driver has no shared memory.
         var settings = AppNode.Sql(ProviderName.SQLiteMS, $"{Connection};Vfs=unix-dotfile");
 
-        await using var node = await AppNode.StartAsync(directory["a"], settings);
-
-        Assert.Contains("cannot give the file a write-ahead log", Assert.Single(node.Notices));
+        Assert.Contains("cannot give the file a write-ahead log", await AppNode.RefusalAsync(directory["a"], settings));
     }
 
     [Fact]
@@ -107,11 +106,11 @@ public sealed class OutsideSqliteSpec : IDisposable
         await using (var node = await AppNode.StartAsync(directory["a"], Settings))
         {
             await node.Paxos.DecideAsync("color", "blue");
-            File.Delete(directory["app.db"]);
-            await node.HasNoticeAsync("Otherwise, stop the clients before the backup, and restore it");
             await node.Paxos.Register<string>("lamp").WriteAsync("on");
+            File.Delete(directory["app.db"]);
+            await Eventually.HoldsAsync(() => node.Paxos.Status.State == NodeState.Failed, () => $"{node.Paxos.Status}");
             await using var file = File.Create(directory["backup"]);
-            await node.Paxos.BackupAsync(file);
+            await node.Paxos.BackupLastCopyAsync(file);
         }
 
         await PaxosBackup.RestoreAsync(directory["backup"], directory["new"], new("a"));
@@ -132,10 +131,11 @@ public sealed class OutsideSqliteSpec : IDisposable
         await cluster.ReadyAsync();
         var names = await cluster.DecideManyAsync(3);
         File.Delete(directory["app.db"]);
-        await cluster.NoticedAsync("c", "Replace the node only while a majority serves without it");
-        await cluster["c"].Register<string>("lamp").WriteAsync("on");
+        await cluster.UntilAsync(() => cluster["c"].Status.State == NodeState.Failed, "c has stopped");
+        Assert.Contains("app.db was deleted or replaced", cluster["c"].Status.Reason);
+        await cluster.ReadyAsync(except: "c");
+        await cluster["a"].Register<string>("lamp").WriteAsync("on");
 
-        await cluster["c"].BackupAsync(Stream.Null);
         await cluster.StopAsync("c");
         Directory.Move(cluster.DirectoryOf("c"), $"{cluster.DirectoryOf("c")}-old");
         cluster.Start("c", Simulated.Joins);

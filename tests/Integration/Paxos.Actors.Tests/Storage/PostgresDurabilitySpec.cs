@@ -14,7 +14,7 @@ public sealed class PostgresDurabilitySpec : IDisposable
     public void Dispose() => directory.Dispose();
 
     [PostgresFact]
-    public async Task A_node_behind_a_session_pooler_warns_of_an_unlogged_table_until_the_remedy_is_run()
+    public async Task A_node_behind_a_session_pooler_is_not_ready_with_an_unlogged_table_until_the_remedy_is_run()
     {
         await using var bouncer = await PgBouncer.StartAsync(PostgresSchemas.Port, "pool_mode = session");
         await using var node = await AppNode.StartAsync(directory["a"], database.Settings(bouncer));
@@ -23,9 +23,10 @@ public sealed class PostgresDurabilitySpec : IDisposable
         database.Ask("ALTER TABLE journal SET UNLOGGED");
 
         await node.HasNoticeAsync("is unlogged");
-        Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
+        Assert.False(node.Paxos.Status.IsReady);
         database.Ask(Assert.Single(node.Notices).Split("Run: ")[1].Split(';')[0]);
         await node.HasNoNoticeAsync();
+        Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
     }
 
     [PostgresFact]
@@ -73,24 +74,30 @@ public sealed class PostgresDurabilitySpec : IDisposable
     }
 
     [PostgresFact]
-    public async Task A_node_starts_and_warns_with_each_setting_of_the_server_that_earlier_releases_accept()
+    public async Task A_setting_that_the_storage_can_make_safe_is_refused_or_a_notice_unless_the_user_vouches()
     {
         var server = await PostgresServer.StartedAsync();
-        (string Setting, string Provider)[] rows =
+        (string Setting, string Provider, bool IsRefused)[] rows =
         [
-            ("full_page_writes = off", ProviderName.PostgreSQL15), ("data_sync_retry = on", ProviderName.PostgreSQL15),
-            ("fsync = off", "Npgsql"),
+            ("full_page_writes = off", ProviderName.PostgreSQL15, false), ("data_sync_retry = on", ProviderName.PostgreSQL15, false),
+            ("fsync = off", "Npgsql", true),
         ];
-        foreach (var (setting, provider) in rows)
+        foreach (var (setting, provider, isRefused) in rows)
         {
             await server.RunAsync("postgres", $"ALTER SYSTEM SET {setting}");
             await server.KillAsync();
             await server.StartAsync();
+            var settings = AppNode.Sql(provider, server.ConnectionString("postgres"));
 
-            await using var node = await AppNode.StartAsync(directory["a"], AppNode.Sql(provider, server.ConnectionString("postgres")));
+            await using var node = isRefused ? null : await AppNode.StartAsync(directory["a"], settings);
 
-            Assert.Contains(setting, Assert.Single(node.Notices));
-            Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
+            var said = node is null ? await AppNode.RefusalAsync(directory["a"], settings) : Assert.Single(node.Notices);
+            Assert.Matches($"{setting}.*paxos.journal.trust-storage = on", said);
         }
+
+        await using var trusting = await AppNode.StartAsync(
+            directory["a"], $"{AppNode.Sql(ProviderName.PostgreSQL15, server.ConnectionString("postgres"))}\npaxos.journal.trust-storage = on");
+        Assert.Empty(trusting.Notices);
+        Assert.Equal("blue", await trusting.Paxos.DecideAsync("color", "blue"));
     }
 }

@@ -3,6 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Persistence.Sql.Config;
 using LinqToDB;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
 
 namespace Paxos.Actors.Tests;
@@ -53,6 +54,10 @@ internal sealed class AppNode(ActorSystem system) : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>Returns why the node does not start.</summary>
+    public static async Task<string> RefusalAsync(string directory, string settings, DataOptions? options = null) =>
+        (await Assert.ThrowsAsync<PaxosConfigurationException>(() => StartAsync(directory, settings, options))).Message;
 
     /// <summary>Starts a node with a copy of the files that identify the running node of another directory.</summary>
     public static Task<AppNode> StartCopyAsync(string original, string directory, string settings, DataOptions? options = null)

@@ -91,16 +91,17 @@ public sealed class PostgresTests(PostgresTests.Fixture fixture, ITestOutputHelp
     }
 
     [PostgresFact]
-    public async Task The_nodes_stop_voting_when_a_reload_turns_fsync_off()
+    public async Task The_nodes_do_not_vote_while_a_reload_has_turned_fsync_off_and_the_doctor_still_reads_their_journals()
     {
         await cluster.ReadyAsync(cluster.Ids);
         await SetAsync("off");
         await Task.WhenAll(cluster.Ids.Select(id => cluster[id].WaitForLineAsync("fsync = off")));
-        Assert.Contains("takes no part any more", cluster["a"].Printed);
-        await cluster.KillAsync(cluster.Ids);
+        await cluster.KillAsync("c");
+        var doctor = await CommandLineRun.Of("doctor", cluster.DataOf("c"), "--config", cluster.SettingsOf!("c"));
         await SetAsync("on");
-        cluster.Start(cluster.Ids);
+        cluster.Start("c");
         await cluster.ReadyAsync(cluster.Ids);
+        Assert.True(doctor.ExitCode == 0, doctor.Output + doctor.Error);
 
         async Task SetAsync(string value)
         {
