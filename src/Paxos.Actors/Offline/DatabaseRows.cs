@@ -68,7 +68,9 @@ internal sealed class DatabaseRows(JournalDatabase database, Identity owner)
     /// <summary>Replaces the node's rows in the database with those of the file, in one transaction. Returns their number.</summary>
     public long Import(JournalTable table) => database.With(() =>
     {
-        database.Run(database.IsPostgres ? "BEGIN; SET LOCAL synchronous_commit = on" : "BEGIN");
+        var canceled = new CanceledCommits();
+        canceled.Watch(database.Connection);
+        database.Run(database.IsPostgres ? $"BEGIN; SET LOCAL synchronous_commit = on; SET LOCAL {CanceledCommits.LevelSetting} = warning" : "BEGIN");
         database.Run($"DELETE FROM {database.Table} WHERE {database.RowsOf(owner.Incarnation)}");
         var (highest, copied) = (JournalCopies.HighestNumbers(table, owner.Incarnation), 0L);
         // A database counts the events as the sum of these numbers. After a move to segments, the file may have counted more.
@@ -89,6 +91,7 @@ internal sealed class DatabaseRows(JournalDatabase database, Identity owner)
                 Insert(new JournalRow(id, number, [], "", Identifier: 0, Created: 0, Tags: "", Writer: ""), isDeleted: true);
         }
         database.Run("COMMIT");
+        canceled.ThrowIfAnySince(0);
         return copied;
     });
 

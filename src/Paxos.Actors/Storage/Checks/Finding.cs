@@ -45,6 +45,9 @@ internal enum Flaw
     DurabilityAtRisk,
     InMemory,
 
+    /// <summary>A failover to a replica that is meant to be synchronous can lose commits.</summary>
+    Unreplicated,
+
     /// <summary>The text of the finding is the path of a file that was deleted or replaced.</summary>
     FileLost,
     SecondProcess,

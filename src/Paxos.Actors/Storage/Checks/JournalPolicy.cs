@@ -61,6 +61,7 @@ internal static class JournalPolicy
         {
             Flaw.NoAnswer => $"The journal {journal} answers again.",
             Flaw.CommitForced => $"The server of the journal {journal} syncs each commit by itself again.",
+            Flaw.Unreplicated => $"The journal {journal} no longer runs ahead of a synchronous replica.",
             _ => null,
         },
     };

@@ -56,6 +56,9 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
 
     protected abstract Finding AskDurable();
 
+    /// <summary>Answers whether a commit survives a failover to a replica that is meant to be synchronous.</summary>
+    protected virtual Finding AskReplicated() => Finding.Yes(IsDurable);
+
     protected abstract Finding AskOnlyWriter();
 
     protected Finding SecondProcess() => Finding.No(IsOnlyWriter, Flaw.SecondProcess,
@@ -79,7 +82,7 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
             ofTable = [obstacle];
         else if (isNewConnection || ++looks % LooksPerTableCheck == 0)
             ofTable = AskTable();
-        return [durable, .. ofTable, onlyWriter, Finding.Yes(ReadsCommitted), writes];
+        return [durable, Try(IsDurable, AskReplicated), .. ofTable, onlyWriter, Finding.Yes(ReadsCommitted), writes];
     }
 
     private List<Finding>? AskIfConnected()

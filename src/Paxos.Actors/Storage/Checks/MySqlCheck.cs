@@ -87,6 +87,11 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
             : Finding.Yes(IsDurable));
     }
 
+    protected override Finding AskReplicated() => !MySqlDurability.HasFallenBack(Database) ? Finding.Yes(IsDurable) : Finding.No(
+        IsDurable, Flaw.Unreplicated,
+        $"The semisynchronous replication of the journal {Name} has fallen back to asynchronous, so a failover would lose acknowledged "
+        + "writes. Bring the replica back, and do not fail over until it has caught up.");
+
     protected override Finding AskOnlyWriter()
     {
         // All databases of a server share the names of locks.

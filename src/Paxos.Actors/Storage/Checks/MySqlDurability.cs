@@ -47,6 +47,15 @@ internal static class MySqlDurability
         string Value(string name) => values.GetValueOrDefault(name, "");
     }
 
+    /// <summary>Returns true if semisynchronous replication is on, but the server has stopped waiting for a replica.</summary>
+    public static bool HasFallenBack(JournalDatabase database) =>
+        Has("VARIABLES", "enabled", "ON", database) && Has("STATUS", "status", "OFF", database);
+
+    // MySQL 8.0.26 has renamed the master to the source.
+    private static bool Has(string list, string name, string value, JournalDatabase database) => database
+        .Query($"SHOW GLOBAL {list} WHERE Variable_name IN ('rpl_semi_sync_master_{name}', 'rpl_semi_sync_source_{name}')")
+        .Any(row => $"{row[1]}" == value);
+
     private static bool HasShortColumn(JournalDatabase database) =>
         database.ColumnsOf(database.TableName).GetValueOrDefault(database.Columns.Message).Type is "tinyblob" or "blob" or "varbinary";
 }

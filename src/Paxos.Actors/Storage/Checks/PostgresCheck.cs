@@ -43,6 +43,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
 
     // Tells the connections of this process from those of a copy.
     private readonly string application = $"paxos-{Platform.Real.UniqueName()}";
+    private readonly bool isOurPlugin = database.Plugin.WithByteCheck().Is<SqlJournal>();
     private string? pluginConnectionString;
     private bool takesOptions;
     private bool setsLocally;
@@ -56,6 +57,9 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
 
     /// <summary>It fixes synchronous_commit, so that no setting of the server, the database or the role can turn that off.</summary>
     public override string PluginConnectionString => pluginConnectionString ?? Database.ConnectionString;
+
+    /// <summary>True if commits waited for a standby at the last look.</summary>
+    public bool HasStandby { get; private set; }
 
     // An app may have records of its own actors in the same table.
     private string OfPaxos => $"FROM {Database.Table} WHERE {Database.Quote(Database.Columns.PersistenceId)} LIKE 'paxos/%'";
@@ -73,6 +77,13 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     {
         (var count, counted) = (counted, null);
         return count;
+    }
+
+    /// <summary>Counts like <see cref="TakeCount"/>, at once, and on a connection of its own.</summary>
+    public ulong CountNow()
+    {
+        using var own = Database.Another();
+        return own.With(() => Count(own));
     }
 
     /// <summary>Called before the plugin starts. If the server was down until then, its connections have no startup options.</summary>
@@ -93,11 +104,19 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         if (pluginConnectionString is null)
             ConfigurePlugin();
         var obstacle = WaitForLock();
-        counted = IsManaged ? Count() : null;
+        counted = !IsManaged ? null : HasTable ? Count(Database) : 0;
         return obstacle;
     }
 
     protected override Finding AskDurable() => PostgresDurability.Ask(Database, Name, Risks, isCommitPinned: takesOptions || setsLocally);
+
+    protected override Finding AskReplicated()
+    {
+        HasStandby = Database.Ask(StandbyRecords.HasStandby) is true;
+        return !HasStandby || isOurPlugin ? Finding.Yes(IsDurable) : Finding.No(IsDurable, Flaw.Unreplicated,
+            $"The journal {Name} has a synchronous standby, but {Database.Plugin.Path}.class is changed, so this node cannot tell whether the "
+            + "standby has confirmed a commit. A failover can lose acknowledged writes. Remove that setting.");
+    }
 
     protected override Finding AskOnlyWriter()
     {
@@ -209,7 +228,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         var pinned = new DbConnectionStringBuilder
         {
             ConnectionString = named.ConnectionString,
-            ["Options"] = $"{options} -c {CommitSetting}={commit} -c {IdleSetting}={idleMs}".Trim(),
+            ["Options"] = $"{options} -c {CommitSetting}={commit} -c {IdleSetting}={idleMs} -c {CanceledCommits.LevelSetting}=warning".Trim(),
         };
         takesOptions = sessions != SessionUse.Shared && TakesOptions(pinned.ConnectionString);
         if (takesOptions)
@@ -222,7 +241,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     {
         pluginConnectionString = connectionString;
         // The app's own class of the plugin would ignore the setting.
-        setsLocally = Database.Plugin.WithByteCheck().Is<SqlJournal>();
+        setsLocally = isOurPlugin;
         if (setsLocally)
             Database.Plugin = Database.Plugin.With(SqlJournal.SetsLocallySetting, "on");
     }
@@ -255,18 +274,14 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
             : null;
     }
 
-    private ulong Count()
+    private ulong Count(JournalDatabase on)
     {
-        if (!HasTable)
-            return 0;
-        var columns = Database.Columns;
-        Database.TimeoutSeconds = JournalDatabase.LongSeconds;
-        var records = Number(
-            $"SELECT sum(last)::bigint FROM (SELECT max({Database.Quote(columns.SequenceNumber)}) AS last {OfPaxos} "
-            + $"GROUP BY {Database.Quote(columns.PersistenceId)}) AS actors");
-        Database.TimeoutSeconds = TimeoutSeconds;
-        return records;
-
-        ulong Number(string sql) => Database.Ask(sql) is not DBNull and { } value ? (ulong)JournalDatabase.Number(value) : 0;
+        var columns = on.Columns;
+        on.TimeoutSeconds = JournalDatabase.LongSeconds;
+        var records = on.Ask(
+            $"SELECT sum(last)::bigint FROM (SELECT max({on.Quote(columns.SequenceNumber)}) AS last {OfPaxos} "
+            + $"GROUP BY {on.Quote(columns.PersistenceId)}) AS actors");
+        on.TimeoutSeconds = TimeoutSeconds;
+        return records is long number ? (ulong)number : 0;
     }
 }

@@ -18,6 +18,7 @@ internal sealed class PostgresWrites : CommandInterceptor
     // Any other value than off stays, because it says how to wait for replicas. So does a shorter timeout.
     private static readonly string SetLocally = $"""
         SELECT set_config('{CommitSetting}', CASE sync WHEN 'off' THEN 'on' ELSE sync END, true),
+          set_config('{CanceledCommits.LevelSetting}', 'warning', true),
           set_config('{IdleSetting}',
             CASE WHEN idle::interval BETWEEN '1 ms' AND '{MaxStallMs} ms' THEN idle ELSE '{MaxStallMs}' END, true)
         FROM current_setting('{CommitSetting}') AS sync, current_setting('{IdleSetting}') AS idle

@@ -10,8 +10,8 @@ using LinqToDB;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>The journal of Akka.Persistence.Sql, whose writes continue on its dispatcher instead of the thread pool.</summary>
-/// <remarks>The plugin awaits its queue and then the result, which would be two hand-overs between threads.</remarks>
+/// <summary>The journal of Akka.Persistence.Sql, with the guards that need the plugin's own connections.</summary>
+/// <remarks>Its writes continue on its dispatcher. The plugin awaits its queue and then the result, which would be two hand-overs between threads.</remarks>
 [SuppressMessage("Performance", "CA1812", Justification = "Akka makes it, by the name in reference.conf.")]
 internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
 {
@@ -24,6 +24,7 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
     /// <summary>The node sets this in its copy of the section, for <see cref="MySqlBytes"/>.</summary>
     public const string PlainAboveSetting = "plain-above-bytes";
 
+    private readonly PluginSection plugin = new(Context.Self.Path.Name, section);
     private readonly DispatcherContext continuations = new(Context.Dispatcher);
     private readonly bool setsLocally = section.GetBoolean(SetsLocallySetting);
     private readonly long plainAboveBytes = section.GetLong(PlainAboveSetting);
@@ -31,10 +32,11 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
     private readonly JournalCredentials? credentials =
         section.GetBoolean(CredentialsSetting) ? Context.System.Settings.Setup.Get<CredentialsSetup>().Value?.InUse : null;
 
-    // Null: SQLite's driver takes the bytes as they are, and starts no traces.
+    // Both are null for SQLite, whose driver takes the bytes as they are, and starts no traces.
     private ByteCheck? bytes;
+    private StandbyRecords? standby;
 
-    /// <summary>Each role calls this before its first write, and the audit calls it every second.</summary>
+    /// <summary>Each role calls this before it reads its records, and the audit calls it every second.</summary>
     public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         return bytes is null ? base.ReadHighestSequenceNrAsync(persistenceId, fromSequenceNr, cancellationToken) : CheckedAsync(bytes);
@@ -44,6 +46,7 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
             using var untraced = Untraced.Begin();
             var highest = await base.ReadHighestSequenceNrAsync(persistenceId, fromSequenceNr, cancellationToken).ConfigureAwait(false);
             await check.PassAsync(cancellationToken).ConfigureAwait(false);
+            await standby!.ConfirmAsync(persistenceId, highest, cancellationToken).ConfigureAwait(false);
             return highest;
         }
     }
@@ -59,7 +62,8 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
             var options = (settings.DataOptions ?? new DataOptions().UseConnectionString(settings.ProviderName!, settings.ConnectionString))
                 .UseInterceptor(setsLocally ? PostgresWrites.Interceptor : new MySqlBytes(plainAboveBytes));
             options = credentials?.AddTo(options) ?? options;
-            field.SetValue(this, settings.WithDataOptions(options));
+            standby = new StandbyRecords(plugin, options);
+            field.SetValue(this, settings.WithDataOptions(standby.Options));
             bytes = new ByteCheck(options);
         }
         base.PreStart();
@@ -72,7 +76,11 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
         SynchronizationContext.SetSynchronizationContext(continuations);
         try
         {
-            return await base.WriteMessagesAsync(messages, cancellationToken).ConfigureAwait(true);
+            var writes = messages as IReadOnlyCollection<AtomicWrite> ?? [.. messages];
+            var begun = standby?.BeginWrite(writes) ?? 0;
+            var rejections = await base.WriteMessagesAsync(writes, cancellationToken).ConfigureAwait(true);
+            standby?.EndWrite(writes, begun);
+            return rejections;
         }
         finally
         {

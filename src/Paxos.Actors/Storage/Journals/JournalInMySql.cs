@@ -53,11 +53,5 @@ internal sealed class JournalInMySql(MySqlCheck check, string plugin, ulong? eve
         ulong Count() => (ulong)database.With(() => database.HighestNumbers(directory.Identity.Incarnation).Values.Sum());
     }
 
-    public override bool CountLate()
-    {
-        if (Events.IsKnown)
-            return false;
-        Events.BeginLate(count());
-        return true;
-    }
+    protected override ulong? CountEvents() => count();
 }

@@ -4,7 +4,7 @@ using Paxos.Actors.Exceptions;
 namespace Paxos.Actors.Storage;
 
 /// <summary>A table in PostgreSQL that the node manages: it creates, locks and counts the table.</summary>
-internal sealed class JournalInPostgres(PostgresCheck check, string plugin, ulong events)
+internal sealed class JournalInPostgres(PostgresCheck check, string plugin, ulong? events)
     : CheckedJournal(check.Name, plugin, events, check)
 {
     private const string Section = "paxos-postgres-journal";
@@ -21,7 +21,12 @@ internal sealed class JournalInPostgres(PostgresCheck check, string plugin, ulon
             if (directory.IsFormed && events == 0)
                 throw LossVerdict.NoStart(new LostRecords(Evidence.OwnCount, check.Name));
             var plugin = Managed(check, hasAnswered: true).WithId(Section).AddAs(system, Section);
-            return new JournalInPostgres(check, plugin, events) { Findings = findings, Ends = directory.OpenJournalEnds() };
+            // The standby may lack some of these records. It has them once a role has read its own, see StandbyRecords.
+            return new JournalInPostgres(check, plugin, check.HasStandby && events > 0 ? null : events)
+            {
+                Findings = findings,
+                Ends = directory.OpenJournalEnds(),
+            };
         }
         catch
         {
@@ -29,6 +34,8 @@ internal sealed class JournalInPostgres(PostgresCheck check, string plugin, ulon
             throw;
         }
     }
+
+    protected override ulong? CountEvents() => postgres.CountNow();
 
     protected override LostRecords? FindLoss(ulong written) =>
         postgres.TakeCount() is { } found && found < written ? new LostRecords(Evidence.OwnCount, Name, written, found) : null;

@@ -63,8 +63,14 @@ internal abstract class NodeJournal(string name, string plugin, ulong? events) :
     /// <inheritdoc cref="Protocol.Hello.IsCountHidden"/>
     public virtual bool IsCountHidden => false;
 
-    /// <summary>Counts the events if the journal did not answer at the start, and then returns true. Call it before any write.</summary>
-    public virtual bool CountLate() => false;
+    /// <summary>Counts the events if the start could not, and then returns true. Call it after a role's recovery, and before any write.</summary>
+    public bool CountLate()
+    {
+        if (Events.IsKnown || CountEvents() is not { } count)
+            return false;
+        Events.BeginLate(count);
+        return true;
+    }
 
     /// <summary>Looks at the journal again. Only one call may be in progress.</summary>
     public virtual Task<JournalReport> LookAsync() => Task.FromResult(new JournalReport(Notices));
@@ -87,4 +93,7 @@ internal abstract class NodeJournal(string name, string plugin, ulong? events) :
     }
 
     public virtual void Dispose() => Ends?.Dispose();
+
+    /// <summary>Returns null if the events of this journal are never counted late.</summary>
+    protected virtual ulong? CountEvents() => null;
 }

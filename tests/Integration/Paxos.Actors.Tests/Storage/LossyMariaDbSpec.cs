@@ -81,5 +81,31 @@ public sealed class LossyMariaDbSpec(MariaDbServer server) : IClassFixture<Maria
             new PluginSection("paxos.journal", settings.WithFallback(PaxosExtension.DefaultConfig()).GetConfig("paxos.journal")))!);
     }
 
+    [Fact]
+    public async Task Semisynchronous_replication_that_has_fallen_back_is_a_notice()
+    {
+        string[] plugin = MariaDbServer.Provider.StartsWith("MariaDB", StringComparison.Ordinal) ? [] : ["--plugin-load-add=semisync_source.so"];
+        var setting = plugin is [] ? "rpl_semi_sync_master" : "rpl_semi_sync_source";
+        using var own = new MariaDbServer { Options = ["--log-bin=log", "--server-id=1", "--sync-binlog=1", .. plugin] };
+        await own.InitializeAsync();
+        try
+        {
+            await own.RunAsync($"CREATE DATABASE {database}");
+            await using var node = await AppNode.StartAsync(directory["a"], AppNode.Sql(MariaDbServer.Provider, own.ConnectionString(database)));
+            Assert.Empty(node.Notices);
+
+            await own.RunAsync($"SET GLOBAL {setting}_timeout = 1, {setting}_enabled = ON");
+            await node.Paxos.Register<string>("lamp").WriteAsync("on");
+
+            await node.HasNoticeAsync("has fallen back");
+            await own.RunAsync($"SET GLOBAL {setting}_enabled = OFF");
+            await node.HasNoNoticeAsync();
+        }
+        finally
+        {
+            await own.DisposeAsync();
+        }
+    }
+
     private Task RunAsync(string sql) => server.RunAsync(sql, database);
 }
