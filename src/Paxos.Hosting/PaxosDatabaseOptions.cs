@@ -32,8 +32,9 @@ public sealed class PaxosDatabaseOptions
     /// Returns the current password, such as the access token of a cloud database. It replaces the one in <see cref="ConnectionString"/>.
     /// </summary>
     /// <remarks>
-    /// The node calls it when a connection logs in, at most once a second, and cancels a call after 15 seconds. If a call fails, the node
-    /// warns, retries, and uses the last password meanwhile. SQLite ignores it.
+    /// The node calls it once a minute, and when a connection logs in, but at most once a second. A login waits for the call, which is
+    /// canceled after 15 seconds. If a call fails, the node warns, retries, and uses the last password meanwhile. SQLite ignores this
+    /// option, and SQL Server refuses it.
     /// </remarks>
     public Func<CancellationToken, ValueTask<string>>? PasswordProvider { get; set; }
 

@@ -74,13 +74,20 @@ internal static class Drivers
     /// </summary>
     public static bool IsManaged(string provider) => DialectOf(provider) is Dialect.Postgres or Dialect.MySql;
 
+    public static bool IsSqlServer(string provider) => Regex.IsMatch(provider, @"^SqlServer|\.SqlClient$");
+
+    /// <summary>Adds the driver to a name that has only a dialect of MySQL. Akka.Persistence.Sql lists such names, but linq2db finds no driver.</summary>
+    public static PluginSection WithDriver(PluginSection plugin) => plugin.Provider is ProviderName.MySql57 or ProviderName.MySql80 or ProviderName.MariaDB10
+        ? plugin.With("provider-name", $"{plugin.Provider}.MySqlConnector")
+        : plugin;
+
     // linq2db chooses Npgsql for any name that has one of these words.
     private static bool IsNpgsql(string provider) => Regex.IsMatch(provider, "Npgsql|PostgreSQL");
 
     // The connection that asks for the server's version would stay in the pool of the app's string, even after the node has stopped.
     private static string OutsideAppPool(string provider, string connectionString) =>
         IsNpgsql(provider) || DialectOf(provider) == Dialect.MySql
-            ? new DbConnectionStringBuilder { ConnectionString = connectionString, ["Pooling"] = false }.ConnectionString
+            ? OwnPool.Unpooled(connectionString).ConnectionString
             : connectionString;
 
     // The error of a server that is down still shows which driver has tried to connect.
@@ -121,7 +128,7 @@ internal static class Drivers
                 return DialectOf(e);
             var package = dialect == Dialect.Postgres ? "the package Npgsql"
                 : dialect == Dialect.MySql ? "the package MySqlConnector"
-                : plugin.Provider.StartsWith(ProviderName.SqlServer, StringComparison.Ordinal) ? "the package Microsoft.Data.SqlClient"
+                : IsSqlServer(plugin.Provider) ? "the package Microsoft.Data.SqlClient"
                 : "the package of its ADO.NET driver";
             throw new PaxosConfigurationException(
                 $"{setting}, but its driver is missing. Run the node in an app that has {package}. The CLI has drivers only for "

@@ -84,8 +84,8 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
 
     /// <summary>Returns null unless the plugin has a connection string for PostgreSQL, MariaDB or MySQL.</summary>
     /// <exception cref="PaxosConfigurationException">The connection string is malformed, or the driver is missing.</exception>
-    public static JournalDatabase? Of(PluginSection plugin) =>
-        Drivers.Check(plugin) is { } dialect and (Dialect.Postgres or Dialect.MySql)
+    public static JournalDatabase? Of(PluginSection given) =>
+        Drivers.WithDriver(given) is var plugin && Drivers.Check(plugin) is { } dialect and (Dialect.Postgres or Dialect.MySql)
             ? new JournalDatabase(plugin, new DataOptions().UseConnectionString(plugin.Provider, plugin.ConnectionString), dialect)
             : null;
 
@@ -206,7 +206,7 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
     /// <summary>Returns another connection to the same server. It is not pooled, because a pool would keep its locks.</summary>
     public DataConnection Connect(string connectionString)
     {
-        var text = new DbConnectionStringBuilder { ConnectionString = connectionString, ["Pooling"] = false };
+        var text = OwnPool.Unpooled(connectionString);
         if (IsPostgres && TimeoutSeconds < LongSeconds)
             (text["Timeout"], text["Command Timeout"]) = (ConnectSeconds, TimeoutSeconds);
         return new DataConnection(options.UseConnectionString(text.ConnectionString));

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Globalization;
-using LinqToDB;
 
 namespace Paxos.Actors.Storage;
 
@@ -22,7 +21,7 @@ internal static class OwnPool
     {
         if (database.Dialect == Dialect.Sqlite || (database.Dialect == Dialect.Other && !HasKeyword(database)))
             return given;
-        var text = new DbConnectionStringBuilder { ConnectionString = given };
+        var text = WithoutMultiplexing(given);
         var seconds = database.IsPostgres ? NpgsqlDefaultSeconds : 0L;
         foreach (var key in text.Keys.Cast<string>().Where(IsLifetime).ToList())
         {
@@ -33,12 +32,28 @@ internal static class OwnPool
         return text.ConnectionString;
     }
 
+    /// <summary>Returns the string for a connection outside any pool.</summary>
+    public static DbConnectionStringBuilder Unpooled(string given)
+    {
+        var text = WithoutMultiplexing(given);
+        text["Pooling"] = false;
+        return text;
+    }
+
+    // Npgsql's multiplexing needs a pool, and logs in without asking for the password. It gains nothing, because each write is a transaction.
+    private static DbConnectionStringBuilder WithoutMultiplexing(string given)
+    {
+        var text = new DbConnectionStringBuilder { ConnectionString = given };
+        text.Remove("Multiplexing");
+        return text;
+    }
+
     private static bool IsLifetime(string key) =>
         key.Replace(" ", "", StringComparison.Ordinal).ToUpperInvariant() is "CONNECTIONLIFETIME" or "LOADBALANCETIMEOUT";
 
     private static bool HasKeyword(JournalDatabase database)
     {
-        if (database.Plugin.Provider.StartsWith(ProviderName.SqlServer, StringComparison.Ordinal))
+        if (Drivers.IsSqlServer(database.Plugin.Provider))
             return true;
         try
         {

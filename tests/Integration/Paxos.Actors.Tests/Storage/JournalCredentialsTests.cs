@@ -1,7 +1,10 @@
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
+using Akka.Actor;
+using Akka.Actor.Setup;
 using Microsoft.Extensions.Time.Testing;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
 
 namespace Paxos.Actors.Tests.Storage;
@@ -156,6 +159,42 @@ public sealed class JournalCredentialsTests
                 _ => new(""),
             };
         }
+    }
+
+    [Fact]
+    public async Task A_login_waits_for_a_slow_callback_and_its_retry_gets_the_same_answer()
+    {
+        var (calls, entered, slow) = (0, new TaskCompletionSource(), new TaskCompletionSource<string>());
+        var password = new ExpiringPassword(_ => ++calls == 1 || !entered.TrySetResult() ? new("expired") : new(slow.Task), time);
+        password.Get(TimeSpan.Zero);
+        _ = password.Renew(TimeSpan.Zero);
+        await entered.Task;
+        time.Advance(TimeSpan.FromSeconds(12));
+
+        string? used = null;
+        var login = new Thread(() => used = password.Get(TimeSpan.Zero));
+        login.Start();
+        Assert.True(SpinWait.SpinUntil(() => !login.IsAlive || login.ThreadState.HasFlag(ThreadState.WaitSleepJoin), Eventually.Bound));
+        Assert.Equal("expired", password.Get(TimeSpan.Zero, isForLogin: false));
+        slow.SetResult("new");
+        login.Join();
+        time.Advance(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(("new", "new", 2), (used, password.Get(TimeSpan.FromSeconds(1)), calls));
+    }
+
+    [Theory]
+    [InlineData("SqlServer.2019")]
+    [InlineData("Microsoft.Data.SqlClient")]
+    public async Task A_callback_is_refused_for_SQL_Server(string provider)
+    {
+        var system = ActorSystem.Create("app", ActorSystemSetup.Create(new CredentialsSetup { PasswordProvider = _ => new("token") }));
+        var plugin = new PluginSection("paxos.journal", PaxosExtension.DefaultConfig().GetConfig("paxos.journal")).With("provider-name", provider);
+
+        var refusal = Record.Exception(() => JournalCredentials.AddTo(plugin, system, isRedirected: false, time));
+
+        await system.Terminate();
+        Assert.Contains("Authentication=", Assert.IsType<PaxosConfigurationException>(refusal).Message);
     }
 
     private JournalCredentials Credentials(Func<CancellationToken, ValueTask<string>>? callback = null, bool isApplied = true) => new(

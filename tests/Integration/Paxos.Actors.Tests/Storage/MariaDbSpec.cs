@@ -79,6 +79,16 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
         await cluster.UntilAsync(() => cluster["a"].Status.Notices.Count == 0, "the notice is gone");
     }
 
+    [Theory]
+    [InlineData("MySql.8.0")]
+    [InlineData("MariaDB.10")]
+    public async Task A_provider_without_a_driver_in_its_name_uses_MySqlConnector(string provider)
+    {
+        await StartAsync(provider);
+        await Lamp.WriteAsync("on");
+        Assert.Empty(cluster["a"].Status.Notices);
+    }
+
     [Fact]
     public async Task The_table_of_the_manual_is_fit()
     {

@@ -65,6 +65,17 @@ public sealed class PostgresSetupsSpec : IDisposable
         await Eventually.HoldsAsync(() => Ask(holder) is int next && next != first, () => string.Join(' ', node.Notices));
     }
 
+    [PostgresTheory]
+    [InlineData(ProviderName.PostgreSQL15)]
+    [InlineData("Npgsql")]
+    public async Task A_node_starts_with_the_multiplexing_of_the_apps_connection_string(string provider)
+    {
+        await using var node = await AppNode.StartAsync(directory["a"], AppNode.Sql(provider, $"{Connection};multiplexing=true"));
+
+        Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
+        Assert.Equal("yes yes yes yes yes", node.Answers);
+    }
+
     [PostgresFact]
     public async Task A_refused_start_does_not_choose_the_table()
     {

@@ -27,8 +27,7 @@ internal sealed class ConnectionText
 
     public bool NamesDatabase => Last(DatabaseKeys) is not null;
 
-    /// <summary>True if Npgsql opens its connections in the background.</summary>
-    public bool IsMultiplexed => bool.TryParse(Last(["multiplexing"]), out var isOn) && isOn;
+    public bool IsPooled => !bool.TryParse(Last(["pooling"]), out var isOn) || isOn;
 
     /// <summary>Returns null if the text is empty or malformed.</summary>
     public static ConnectionText? Parse(string? text)

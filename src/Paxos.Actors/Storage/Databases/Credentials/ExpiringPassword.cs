@@ -4,7 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Paxos.Actors.Storage;
 
 /// <summary>Gets a password from the app's callback, with one call at a time. Any thread may use it.</summary>
-/// <remarks>If the callback fails or is slow, the last password stays in use, because it may still be valid.</remarks>
+/// <remarks>If the callback fails, the last password stays in use, because it may still be valid.</remarks>
 internal sealed class ExpiringPassword(Func<CancellationToken, ValueTask<string>> callback, TimeProvider time)
 {
     /// <summary>A call that takes longer has failed.</summary>
@@ -12,8 +12,8 @@ internal sealed class ExpiringPassword(Func<CancellationToken, ValueTask<string>
 
     private const string Option = "Database.PasswordProvider";
 
-    // A connection waits this long for a call, which leaves it time to log in.
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
+    // The wait for a call if the last password is the better bet. It leaves a connection time to log in.
+    private static readonly TimeSpan ShortWait = TimeSpan.FromSeconds(2);
 
     private readonly Lock gate = new();
     private Task? call;
@@ -28,14 +28,15 @@ internal sealed class ExpiringPassword(Func<CancellationToken, ValueTask<string>
     public bool IsKnown => last is not null;
 
     /// <summary>Returns the password. Calls the callback first, unless it has answered within <paramref name="maxAge"/>.</summary>
+    /// <param name="isForLogin">False if the caller may get a connection that is logged in already, so that it must not wait long.</param>
     /// <exception cref="DbException">The callback has never returned a password.</exception>
-    public string Get(TimeSpan maxAge)
+    public string Get(TimeSpan maxAge, bool isForLogin = true)
     {
         var pending = Renew(maxAge);
-        // The node's start has no earlier password to try.
-        if (last is null && failure is null)
+        // A callback is slow when it fetches a new token, which is when the last one expires.
+        if (failure is null && (isForLogin || last is null))
             pending.Wait();
-        else if (MaxWait - time.GetElapsedTime(Volatile.Read(ref calledAt)) is { Ticks: > 0 } rest)
+        else if (ShortWait - time.GetElapsedTime(Volatile.Read(ref calledAt)) is { Ticks: > 0 } rest)
             pending.Wait(rest);
         return last ?? throw new NoPasswordException(failure!);
     }
@@ -45,7 +46,7 @@ internal sealed class ExpiringPassword(Func<CancellationToken, ValueTask<string>
     {
         lock (gate)
         {
-            if (call is null || (answeredAt is { } at && time.GetElapsedTime(at) >= maxAge))
+            if (call is null || (answeredAt is { } at && IsStale(at, maxAge)))
             {
                 (calledAt, answeredAt) = (time.GetTimestamp(), null);
                 call = Task.Run(CallAsync);
@@ -53,6 +54,10 @@ internal sealed class ExpiringPassword(Func<CancellationToken, ValueTask<string>
             return call;
         }
     }
+
+    // A login may time out while it waits for a slow call. Its retry must get that answer, and not begin another such call.
+    private bool IsStale(long at, TimeSpan maxAge) =>
+        time.GetElapsedTime(at) is var age && age >= maxAge && (failure is not null || age >= time.GetElapsedTime(calledAt, at));
 
     private async Task CallAsync()
     {

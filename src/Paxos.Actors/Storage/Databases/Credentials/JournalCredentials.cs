@@ -17,7 +17,7 @@ internal sealed class JournalCredentials
     // How old the callback's password may be at a login. Without a pool, each write logs in.
     private static readonly TimeSpan MaxAgeAtLogin = TimeSpan.FromSeconds(1);
 
-    // The same for a password in the string, which each write needs.
+    // The same for a password in the string, which each write needs. The node renews it this often, so that a login rarely waits.
     private static readonly TimeSpan MaxAgeInString = TimeSpan.FromMinutes(1);
 
     private readonly Lock gate = new();
@@ -69,6 +69,13 @@ internal sealed class JournalCredentials
             var cause = isRedirected ? $"the app's DataOptions replace the connection of {plugin.Path}" : $"{plugin.Path}.class is changed";
             throw new PaxosConfigurationException($"The option Database.PasswordProvider cannot be used, because {cause}. Remove one.");
         }
+        if (setup.PasswordProvider is not null && Drivers.IsSqlServer(plugin.Provider))
+        {
+            throw new PaxosConfigurationException(
+                "The option Database.PasswordProvider cannot be used with SQL Server, whose driver takes no access token as a password. "
+                + "Remove it, and let the driver get the token, for example with Authentication=Active Directory Default in the connection "
+                + "string. For a password that changes, change the option Database:ConnectionString.");
+        }
         var credentials = setup.InUse = new JournalCredentials(setup, plugin.ConnectionString, isApplied, time);
         return (credentials.isApplied ? plugin.With(SqlJournal.CredentialsSetting, "on") : plugin) with { Credentials = credentials };
     }
@@ -82,10 +89,10 @@ internal sealed class JournalCredentials
     {
         var (pool, login) = (PoolOf(closed), Accepted);
         var asksAtLogin = pool.AskAtLogin is not null && (expiring is not null || login.Password is not null);
-        // A driver would hide the reason behind a message of its own.
-        if (expiring is { IsKnown: false })
+        // A driver would hide the reason behind a message of its own, and would count the wait against its timeout.
+        if (expiring is not null && (!expiring.IsKnown || pool.AlwaysLogsIn))
             _ = expiring.Get(MaxAgeAtLogin);
-        var (current, old) = pool.SwitchTo(login.User, asksAtLogin ? null : expiring?.Get(MaxAgeInString) ?? login.Password);
+        var (current, old) = pool.SwitchTo(login.User, asksAtLogin ? null : expiring?.Get(MaxAgeInString, isForLogin: false) ?? login.Password);
         if (old is not null)
             Clear(closed, old);
         closed.ConnectionString = current;
@@ -121,9 +128,10 @@ internal sealed class JournalCredentials
         Clear(closed, PoolOf(closed).Current);
     }
 
-    /// <summary>Returns what the operator should know. It also retries a callback that has failed, so that its notice can end.</summary>
+    /// <summary>Returns what the operator should know. It also renews the password, and sooner after a failure.</summary>
     public IEnumerable<Notice> Look(string journal)
     {
+        _ = expiring?.Renew(expiring.Failure is null ? MaxAgeInString : MaxAgeAtLogin);
         if (configured.Current is var login && (login.NeedsRestart || (!isApplied && login != first)))
         {
             yield return new Notice(
@@ -146,7 +154,6 @@ internal sealed class JournalCredentials
         }
         if (expiring?.Failure is { } failure)
         {
-            _ = expiring.Renew(MaxAgeAtLogin);
             yield return new Notice(
                 "NoPassword",
                 $"The journal {journal} gets no current password ({failure}). The node retries. Without a valid password, it cannot open "
@@ -173,7 +180,7 @@ internal sealed class JournalCredentials
             if (pools.TryGetValue(asked, out var pool))
                 return pool;
             var text = ConnectionText.Parse(asked);
-            var askAtLogin = text is { IsMultiplexed: false } ? DriverHooks.AskAtLogin(closed.GetType(), PasswordAtLogin) : null;
+            var askAtLogin = text is null ? null : DriverHooks.AskAtLogin(closed.GetType(), PasswordAtLogin);
             return pools[asked] = new Pool(asked, text) { AskAtLogin = askAtLogin };
         }
     }
@@ -186,6 +193,8 @@ internal sealed class JournalCredentials
         private (string? User, string? Password)? credentials;
 
         public required Action<DbConnection>? AskAtLogin { get; init; }
+
+        public bool AlwaysLogsIn { get; } = text is { IsPooled: false };
 
         /// <summary>The connection string by which the driver knows the pool.</summary>
         public string Current { get => Volatile.Read(ref field); private set; } = asked;
