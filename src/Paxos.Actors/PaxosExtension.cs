@@ -69,7 +69,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             RemotingCheck.Check(system, Settings);
         (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
         IsNew = !directory.IsFormed;
-        var registers = RegisterGroups.Create(Settings);
+        var sessionKeys = setup.Users is null ? null : new SessionKeyCheck(setup.Users, node.Platform.Time);
+        var registers = RegisterGroups.Create(Settings, sessionKeys is null ? null : sessionKeys.OnSessionKey);
         var store = RegisterGroups.Open(registers, Settings, node.Board, Logger);
         Registers = store;
         LeaseSources.Add(Registers, this);
@@ -77,7 +78,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var hosted = new Dictionary<string, HostedMachine>(machines);
         if (Settings.KeepsLeases)
             hosted.Add(LeaseGroup.Name, LeaseGroup.Host(Settings));
-        setup.Users?.Open(StateMachine<UserChange, bool>(UserDirectory.Group));
+        setup.Users?.Open(StateMachine<UserChange, bool>(UserDirectory.Group), () => machines[UserDirectory.Group].Group.Board.Rules);
         leases = hosted.GetValueOrDefault(LeaseGroup.Name)?.Client as IMachineCalls;
         var groups = new LogGroups([.. registers, .. hosted.Values.Select(machine => machine.Group)]);
         node.Board.PublishGroups(groups);
@@ -97,6 +98,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         if (Settings.IsSingleNode && system.Settings.HasCluster)
             JoinItself(system);
         _ = setup.Users?.KeepKnownAsync(node.Board.Ended);
+        _ = sessionKeys?.RunAsync(new ReplicatedRegisters(store.Calls), node.Board.Ended);
         listeners = setup.Listeners.IsEmpty ? [] : new NodeListeners(this).Start(setup);
         // In this phase, the app has ended its own services, but the node has not left Akka.Cluster yet.
         CoordinatedShutdown.Get(system)

@@ -31,9 +31,10 @@ internal sealed class CallerCheck(UserDirectory users, StatusBoard board, bool h
 
     /// <exception cref="NotAppliedException">The user may not do this.</exception>
     /// <param name="user">Null: the cluster has no users, and everybody may do everything.</param>
-    public static void Demand(User? user, Access access, string key)
+    /// <inheritdoc cref="User.May" path="/param"/>
+    public static void Demand(User? user, Access access, string key, bool isPrefix)
     {
-        if (user?.Refuse(access, key) is { } refusal)
+        if (user?.Refuse(access, key, isPrefix) is { } refusal)
             throw Refusal(refusal);
     }
 

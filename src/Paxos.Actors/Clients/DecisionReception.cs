@@ -23,24 +23,24 @@ internal sealed class DecisionReception(NodeContext node, IActorRef endpoint, De
         switch (call.CallCase)
         {
             case Proto.Call.CallOneofCase.Decide:
-                CallerCheck.Demand(user, Access.Write, call.Decide.Name);
+                CallerCheck.Demand(user, Access.Write, call.Decide.Name, isPrefix: false);
                 _ = box.AnswerAsync(call.Id, () => AskAsync(DecisionFormat.FromProto(call.Decide)));
                 break;
             case Proto.Call.CallOneofCase.Read:
-                CallerCheck.Demand(user, Access.Read, call.Read.Name);
+                CallerCheck.Demand(user, Access.Read, call.Read.Name, isPrefix: false);
                 _ = box.AnswerAsync(call.Id, () => AskAsync(DecisionFormat.FromProto(call.Read)));
                 break;
             case Proto.Call.CallOneofCase.ListDecisions:
-                CallerCheck.Demand(user, Access.Read, call.ListDecisions.Prefix);
+                CallerCheck.Demand(user, Access.Read, call.ListDecisions.Prefix, isPrefix: true);
                 _ = box.AnswerAsync(call.Id, () => ListAsync(call.ListDecisions));
                 break;
             case Proto.Call.CallOneofCase.Retire:
                 var retire = DecisionFormat.FromProto(call.Retire);
-                CallerCheck.Demand(user, Access.Admin, retire.Prefix);
+                CallerCheck.Demand(user, Access.Admin, retire.Prefix, isPrefix: true);
                 _ = box.AnswerAsync(call.Id, () => RetireAsync(retire, $"{(user is null ? "A client" : $"User {user.Name}")} at {client}"));
                 break;
             case Proto.Call.CallOneofCase.Wait:
-                var page = WaitsOf(box.Number, call.Wait, user).NextAsync(call.Wait, name => user?.May(Access.Read, name) != false);
+                var page = WaitsOf(box.Number, call.Wait, user).NextAsync(call.Wait, name => user?.May(Access.Read, name, isPrefix: false) != false);
                 _ = box.AnswerAsync(call.Id, async () => new Proto.Reply { Waits = await page.ConfigureAwait(false) });
                 break;
         }

@@ -5,9 +5,7 @@ using Paxos.Protocol.Leases;
 
 namespace Paxos.Actors.Clients;
 
-/// <summary>
-/// Applies the permissions of a user to leases. The prefixes of the permissions apply to the name of a lease as to a key.
-/// </summary>
+/// <summary>Applies the permissions of a user to leases. They cover the name of a lease like a key.</summary>
 internal static class LeaseAccess
 {
     private static readonly string Leases = LeaseMachine.TopicOf("");
@@ -17,18 +15,19 @@ internal static class LeaseAccess
     /// <exception cref="NotAppliedException">The user may not do this.</exception>
     public static Value DemandWrite(User? user, Value command)
     {
-        if (user is null || user.May(Access.Write, ""))
+        if (user is null || user.May(Access.Write, "", isPrefix: true))
             return command;
         var decoded = LeaseCommand.Decode(command);
-        string[] prefixes = [.. user.Write, .. user.Admin];
-        if (decoded is LeaseCommand.Renew or LeaseCommand.Release && prefixes.Length > 0)
-            return new LeaseCommand.Restricted([.. prefixes], decoded).Encode();
-        CallerCheck.Demand(user, Access.Write, decoded is LeaseCommand.Acquire { Name: var name } ? name : "");
+        string[] permissions = [.. user.Write, .. user.Admin];
+        if (decoded is LeaseCommand.Renew or LeaseCommand.Release && permissions.Length > 0)
+            return new LeaseCommand.Restricted([.. permissions], decoded).Encode();
+        CallerCheck.Demand(user, Access.Write, decoded is LeaseCommand.Acquire { Name: var name } ? name : "", isPrefix: false);
         return command;
     }
 
     /// <inheritdoc cref="DemandWrite"/>
-    public static void DemandRead(User? user, Value question) => CallerCheck.Demand(user, Access.Read, LeaseMachine.NameIn(question));
+    public static void DemandRead(User? user, Value question) =>
+        CallerCheck.Demand(user, Access.Read, LeaseMachine.NameIn(question), isPrefix: LeaseListing.RangeIn(question) is not null);
 
     /// <param name="isPrefix">True: all topics that begin with this one.</param>
     /// <inheritdoc cref="DemandWrite"/>
@@ -37,6 +36,6 @@ internal static class LeaseAccess
         var isLease = topic.StartsWith(Leases, StringComparison.Ordinal);
         // The other topics belong to processes. Only the process itself knows the random number in the name of its topic.
         if (isLease || isPrefix)
-            CallerCheck.Demand(user, Access.Read, isLease ? topic[Leases.Length..] : "");
+            CallerCheck.Demand(user, Access.Read, isLease ? topic[Leases.Length..] : "", isPrefix);
     }
 }

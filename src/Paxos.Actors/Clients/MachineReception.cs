@@ -44,7 +44,7 @@ internal sealed class MachineReception(IReadOnlyDictionary<string, HostedMachine
     {
         // The commands of other machines have no keys that the permissions could name.
         if (machine != LeaseGroup.Name)
-            CallerCheck.Demand(user, Access.Admin, "");
+            CallerCheck.Demand(user, Access.Admin, "", isPrefix: true);
         // Users are only changed over HTTP, which logs each change.
         return machines.GetValueOrDefault(machine) is { } found && (user is null || machine != UserDirectory.Group)
             ? found

@@ -260,7 +260,7 @@ internal sealed class ReceptionistActor(
                 decisions.Begin(call, box, user, Sender.Path.Address);
                 break;
             case Proto.Call.CallOneofCase.Watch:
-                CallerCheck.Demand(user, Access.Read, call.Watch.Key);
+                CallerCheck.Demand(user, Access.Read, call.Watch.Key, call.Watch.IsPrefix);
                 watches.Continue(call, call.Watch, box, user, after => ((ReplicatedRegisters)store)
                     .WatchAsync(call.Watch.Key, call.Watch.IsPrefix, after, ModeOf(call.Watch), CancellationToken.None)
                     .ConvertAsync(WatchFormat.ToProto));

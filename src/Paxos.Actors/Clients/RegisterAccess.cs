@@ -23,30 +23,31 @@ internal static class RegisterAccess
             // Both branches are checked, so that the permission does not depend on the data.
             case RegisterCommand.Transaction transaction:
                 foreach (var comparison in transaction.If)
-                    CallerCheck.Demand(user, Access.Read, comparison.Key);
+                    CallerCheck.Demand(user, Access.Read, comparison.Key, isPrefix: false);
                 foreach (var step in transaction.Steps)
                 {
-                    CallerCheck.Demand(user, step is RegisterCommand.Get ? Access.Read : Access.Write, step.Key);
+                    CallerCheck.Demand(user, step is RegisterCommand.Get ? Access.Read : Access.Write, step.Key, isPrefix: false);
                     usesSession |= step.Session != 0;
                 }
                 break;
             case RegisterCommand.OfSession when user.Write.Count + user.Admin.Count > 0:
                 break;
             default:
-                CallerCheck.Demand(user, command is RegisterCommand.ForgetFences ? Access.Admin : Access.Write, command.Key);
+                var access = command is RegisterCommand.ForgetFences ? Access.Admin : Access.Write;
+                CallerCheck.Demand(user, access, command.Key, isPrefix: command is RegisterCommand.OfManyKeys);
                 break;
         }
         if (!usesSession)
             return command;
         // The session of an admin has an owner too, so that it goes on if the admin gets fewer permissions.
-        var isNamed = !user.May(Access.Admin, "") || (command is RegisterCommand.OpenSession && user.IsStored);
+        var isNamed = !user.May(Access.Admin, "", isPrefix: true) || (command is RegisterCommand.OpenSession && user.IsStored);
         return command with { User = isNamed ? user.Name : "" };
     }
 
     /// <summary>Closes the user's sessions that have a key which the user may not write. Renewals would keep such a key alive.</summary>
     public static async Task CloseForbiddenSessionsAsync(User user, ReplicatedRegisters registers, CancellationToken ct)
     {
-        var forbidden = await registers.Calls.FindSessionsAsync(user.Name, key => !user.May(Access.Write, key), ct).ConfigureAwait(false);
+        var forbidden = await registers.Calls.FindSessionsAsync(user.Name, key => !user.May(Access.Write, key, isPrefix: false), ct).ConfigureAwait(false);
         foreach (var some in forbidden.Chunk(ClosesAtOnce))
             await Task.WhenAll(some.Select(CloseAsync)).ConfigureAwait(false);
 
@@ -67,6 +68,6 @@ internal static class RegisterAccess
     public static void DemandAnyWrite(User? user)
     {
         if (user is { Write.Count: 0, Admin.Count: 0 })
-            CallerCheck.Demand(user, Access.Write, "");
+            CallerCheck.Demand(user, Access.Write, "", isPrefix: true);
     }
 }

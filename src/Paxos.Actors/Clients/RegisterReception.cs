@@ -54,7 +54,8 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
     public void BeginQuery(Proto.Call call, ReplyBox box, User? user)
     {
         var decoded = RegisterQuery.Decode(new Value(call.Query.Memory));
-        CallerCheck.Demand(user, Access.Read, decoded is RegisterQuery.Get one ? one.Key : ((RegisterQuery.Range)decoded).Prefix);
+        var key = decoded is RegisterQuery.Get one ? one.Key : ((RegisterQuery.Range)decoded).Prefix;
+        CallerCheck.Demand(user, Access.Read, key, isPrefix: decoded is RegisterQuery.Range);
         if (decoded is RegisterQuery.Get get && GroupOf(get.Key) is var holder)
             gathered.Add(holder, new LogRead(new QueryCall(call.Id, box, Answering(holder, get)), call.IsLocal));
         else

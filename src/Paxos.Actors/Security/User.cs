@@ -7,7 +7,7 @@ using Paxos.Protocol;
 namespace Paxos.Actors.Users;
 
 /// <summary>
-/// A user of the cluster. The lists contain the beginnings of the keys and names that the user may read, write or administer.
+/// A user of the cluster. The lists have a <see cref="Permission"/> for the keys and names that the user may read, write or administer.
 /// </summary>
 internal sealed record User
 {
@@ -20,11 +20,11 @@ internal sealed record User
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TokenHash { get; init; }
 
-    public IReadOnlyList<string> Read { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Read { get; init => field = Shortest(value); } = [];
 
-    public IReadOnlyList<string> Write { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Write { get; init => field = Shortest(value); } = [];
 
-    public IReadOnlyList<string> Admin { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Admin { get; init => field = Shortest(value); } = [];
 
     /// <summary>Returns what is wrong with this user, or null.</summary>
     [JsonIgnore]
@@ -38,9 +38,9 @@ internal sealed record User
                 return $"The user {Name} is built in. 'paxos certificates' creates its certificate.";
             if (TokenHash is not null && (TokenHash.Length != SHA256.HashSizeInBytes * 2 || !TokenHash.All(char.IsAsciiHexDigitLower)))
                 return "The tokenHash is no SHA-256 in lower-case hexadecimal digits.";
-            if (Prefixes.Any(prefix => prefix is null || InstanceName.Problem(prefix + "x") is not null))
-                return "No key can begin with one of the prefixes. Write them like orders/ or orders/2026.";
-            return Prefixes.Any() ? null : "The user has no permission. Give one or more of read, write and admin.";
+            if (Permissions.Any(permission => permission is null || InstanceName.Problem($"{Permission.Stem(permission)}x") is not null))
+                return "No key can begin with one of the permissions. Write them like orders, orders/2026 or orders-*.";
+            return Permissions.Any() ? null : "The user has no permission. Give one or more of read, write and admin.";
         }
     }
 
@@ -48,24 +48,33 @@ internal sealed record User
     [JsonIgnore]
     public bool IsStored => Name != BuiltIn.Name && NodeId.IsValid(Name);
 
-    /// <summary>All prefixes of this user's permissions.</summary>
+    /// <summary>The permissions of all three lists.</summary>
     [JsonIgnore]
-    public IEnumerable<string> Prefixes => [.. Read, .. Write, .. Admin];
+    public IEnumerable<string> Permissions => [.. Read, .. Write, .. Admin];
 
     /// <summary>Returns null if the user may do this, or else what the user must be told.</summary>
     /// <inheritdoc cref="May"/>
-    public string? Refuse(Access access, string key)
+    public string? Refuse(Access access, string key, bool isPrefix)
     {
-        if (May(access, key))
+        if (May(access, key, isPrefix))
             return null;
         var permission = access.ToString().ToLowerInvariant();
-        return $"User {Name} has no permission '{permission}' for {(key.Length == 0 ? "all keys" : $"'{key}'")}. "
-            + $"An admin replaces all permissions of a user with 'paxos users set {Name} --{permission} PREFIX ...'.";
+        return $"User {Name} has no permission '{permission}' for {(key.Length == 0 ? "all keys" : $"'{(isPrefix ? Permission.OfPrefix(key) : key)}'")}. "
+            + $"An admin replaces all permissions of a user with 'paxos users set {Name} --{permission} KEYS ...'.";
     }
 
-    /// <param name="key">A decoded key or name, or the beginning of several. Empty: all.</param>
-    public bool May(Access access, string key) =>
-        Covers(Admin, key) || (access <= Access.Write && Covers(Write, key)) || (access == Access.Read && Covers(Read, key));
+    /// <summary>Returns null if this user administers all keys of the other one, or else what this user must be told.</summary>
+    public string? RefuseToManage(User other) => other.Permissions
+        // A permission that covers a key also covers the folder of that name.
+        .Select(permission => Refuse(Access.Admin, Permission.Stem(permission).ToString(), isPrefix: !Permission.IsFolder(permission)))
+        .FirstOrDefault(refusal => refusal is not null);
+
+    /// <param name="key">A decoded key or name. Empty: all.</param>
+    /// <param name="isPrefix">True: the request is for all keys that begin with this one.</param>
+    public bool May(Access access, string key, bool isPrefix) =>
+        Permission.Covers(Admin, key, isPrefix)
+        || (access <= Access.Write && Permission.Covers(Write, key, isPrefix))
+        || (access == Access.Read && Permission.Covers(Read, key, isPrefix));
 
     /// <summary>
     /// Returns the idempotency key for the log. Two users may choose the same key, and one must not get the result of the other.
@@ -84,16 +93,9 @@ internal sealed record User
 
     public override int GetHashCode() => HashCode.Combine(Name, TokenHash);
 
-    // The registers compare keys by their bytes too, so two spellings of one letter are two keys.
-    private static bool Covers(IReadOnlyList<string> prefixes, string key)
-    {
-        foreach (var prefix in prefixes)
-        {
-            if (key.StartsWith(prefix, StringComparison.Ordinal))
-                return true;
-        }
-        return false;
-    }
+    // The log stores "shop/*" like "shop/", so a user must be the same with either.
+    private static IReadOnlyList<string> Shortest(IReadOnlyList<string>? permissions) =>
+        [.. (permissions ?? []).Select(permission => permission is "*" or [.., '/', '*'] ? permission[..^1] : permission)];
 }
 
 /// <summary>What a request does with a key. Each permission includes those before it.</summary>

@@ -4,6 +4,8 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Transport;
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Users;
 
@@ -27,6 +29,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     private readonly Lock gate = new();
     private volatile ImmutableSortedDictionary<string, User> users = UserMachine.Nobody;
     private IReplicatedMachine<UserChange, bool>? machine;
+    private Func<ulong>? logRules;
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // All changes that were acknowledged before this time are in the users. Null: the node is reading its log again, and meets users who
@@ -37,7 +40,8 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     private Task? nextRead;
     private long? lastReadAt;
 
-    public void Open(IReplicatedMachine<UserChange, bool> replicated) => machine = replicated;
+    /// <param name="rules">Returns the log rules that this node has applied in the machine's group.</param>
+    public void Open(IReplicatedMachine<UserChange, bool> replicated, Func<ulong> rules) => (machine, logRules) = (replicated, rules);
 
     /// <summary>Catches up after each replay of the log, so that the node knows its users in an outage, even if none has come yet.</summary>
     public async Task KeepKnownAsync(CancellationToken ended)
@@ -136,10 +140,27 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
         }
     }
 
-    public Task<bool> ChangeAsync(UserChange change, CancellationToken ct, string? idempotencyKey = null, CallOptions options = default) =>
-        machine is StateMachineClient<UserChange, bool> client
-            ? client.With(options).ApplyAsync(change, idempotencyKey, ct)
-            : machine!.ApplyAsync(change, idempotencyKey, ct);
+    /// <exception cref="ArgumentException">The user is invalid, or has a permission that the log rules lack.</exception>
+    public async Task<bool> ChangeAsync(UserChange change, CancellationToken ct, string? idempotencyKey = null, CallOptions options = default)
+    {
+        if (change.After?.Permissions.FirstOrDefault(Permission.IsFolder) is { } folder)
+            await DemandFoldersAsync(folder, ct).ConfigureAwait(false);
+        var log = machine is StateMachineClient<UserChange, bool> client ? client.With(options) : (IStateMachineClient<UserChange, bool>)machine!;
+        return await log.ApplyAsync(change, idempotencyKey, ct).ConfigureAwait(false);
+    }
+
+    // A folder also reaches the log of the leases. That needs no check of its own, because all members support the rules of any group.
+    private async Task DemandFoldersAsync(string folder, CancellationToken ct)
+    {
+        if (logRules!() < LogRules.Folders)
+            await ReadAsync(ct).ConfigureAwait(false);
+        if (logRules() < LogRules.Folders)
+        {
+            throw new ArgumentException(
+                $"The permission '{folder}' needs log rules {LogRules.Folders}. Upgrade and start all members, without paxos.log.newest-rules. "
+                + $"Until then, write '{folder}/' for the keys in that folder, or '{folder}*' for all keys that begin with '{folder}'.");
+        }
+    }
 
     // A replay of the log passes through old states, which lack the newer users.
     private async ValueTask<Exception?> LossAfterReplayAsync(Func<Exception?> loss)

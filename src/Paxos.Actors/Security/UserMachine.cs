@@ -37,12 +37,12 @@ internal sealed class UserMachine(Action<ImmutableSortedDictionary<string, User>
     public override Action<Stream> Freeze()
     {
         var frozen = users;
-        return snapshot => JsonSerializer.Serialize(snapshot, frozen.Values);
+        return snapshot => JsonSerializer.Serialize(snapshot, frozen.Values, UserFormat.Options);
     }
 
     public override void Restore(Stream snapshot)
     {
-        users = Nobody.AddRange(JsonSerializer.Deserialize<User[]>(snapshot)!.Select(user => KeyValuePair.Create(user.Name, user)));
+        users = Nobody.AddRange(JsonSerializer.Deserialize<User[]>(snapshot, UserFormat.Options)!.Select(user => KeyValuePair.Create(user.Name, user)));
         publish(users);
     }
 }

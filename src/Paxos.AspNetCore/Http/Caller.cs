@@ -8,7 +8,7 @@ namespace Paxos.AspNetCore.Http;
 /// <summary>The user who sent a request.</summary>
 /// <param name="User">With the permissions from the beginning of the request.</param>
 /// <param name="Needed">The permission that the request needs for as long as it runs. Null: none, or the route checks it.</param>
-internal sealed record Caller(User User, UserDirectory Users, (Access Access, string Key)? Needed)
+internal sealed record Caller(User User, UserDirectory Users, (Access Access, string Key, bool IsPrefix)? Needed)
 {
     /// <summary>Returns the user with the current permissions.</summary>
     /// <exception cref="BadHttpRequestException">The user was removed since the request began.</exception>
@@ -19,7 +19,7 @@ internal sealed record Caller(User User, UserDirectory Users, (Access Access, st
     {
         if (Users.Current(User) is not { } current)
             return Removal();
-        return Needed is var (access, key) && current.Refuse(access, key) is { } refusal
+        return Needed is var (access, key, isPrefix) && current.Refuse(access, key, isPrefix) is { } refusal
             ? new NotAppliedException(NotAppliedReason.Forbidden, refusal)
             : null;
     }

@@ -41,9 +41,9 @@ internal abstract record LeaseCommand
     /// A command of a user who may change only some leases. The tickets of all other leases count as ended. A ticket does not say to which
     /// lease it belongs, so only the state machine can check this.
     /// </summary>
-    /// <param name="Prefixes">The user may change the leases whose names begin with one of these.</param>
+    /// <param name="Permissions">The user may change the leases that these cover. A folder needs <see cref="Log.LogRules.Folders"/>.</param>
     /// <param name="Command">A <see cref="Renew"/> or <see cref="Release"/>.</param>
-    public sealed record Restricted(ImmutableArray<string> Prefixes, LeaseCommand Command) : LeaseCommand;
+    public sealed record Restricted(ImmutableArray<string> Permissions, LeaseCommand Command) : LeaseCommand;
 
     /// <summary>What is wrong with the command and what to do, or null. A command with a problem must not be proposed.</summary>
     public string? Problem => this switch
@@ -87,10 +87,12 @@ internal abstract record LeaseCommand
                 writer.Number(m.Ticket);
                 break;
             case Restricted m:
-                writer.Number(4);
-                writer.Number((ulong)m.Prefixes.Length);
-                foreach (var prefix in m.Prefixes)
-                    writer.Text(prefix);
+                // Without a folder, the command has the form with plain prefixes, which all log rules have.
+                var hasFolder = m.Permissions.Any(Permission.IsFolder);
+                writer.Number(hasFolder ? 5UL : 4);
+                writer.Number((ulong)m.Permissions.Length);
+                foreach (var permission in m.Permissions)
+                    writer.Text(hasFolder ? permission : Permission.Stem(permission).ToString());
                 m.Command.Write(writer);
                 break;
         }
@@ -101,8 +103,8 @@ internal abstract record LeaseCommand
     {
         var reader = new CanonicalReader(command.Bytes.Span);
         var kind = reader.Number();
-        var decoded = kind == 4
-            ? new Restricted(DecodePrefixes(ref reader), Decode(reader.Number(), ref reader))
+        var decoded = kind is 4 or 5
+            ? new Restricted(DecodePermissions(ref reader, arePrefixes: kind == 4), Decode(reader.Number(), ref reader))
             : Decode(kind, ref reader);
         return reader.Remaining == 0 ? decoded : throw new FormatException("there are bytes after the command");
     }
@@ -115,12 +117,12 @@ internal abstract record LeaseCommand
         _ => throw new FormatException("no such command"),
     };
 
-    private static ImmutableArray<string> DecodePrefixes(ref CanonicalReader reader)
+    private static ImmutableArray<string> DecodePermissions(ref CanonicalReader reader, bool arePrefixes)
     {
-        var prefixes = new string[reader.Count()];
-        for (var i = 0; i < prefixes.Length; i++)
-            prefixes[i] = reader.Text();
-        return ImmutableArray.Create(prefixes);
+        var permissions = new string[reader.Count()];
+        for (var i = 0; i < permissions.Length; i++)
+            permissions[i] = arePrefixes ? Permission.OfPrefix(reader.Text()) : reader.Text();
+        return ImmutableArray.Create(permissions);
     }
 
     private static ImmutableArray<ulong> DecodeTickets(ref CanonicalReader reader)

@@ -1,6 +1,5 @@
 // A snapshot is handed over as a Stream, and the host decides whether that is a file or memory.
 #pragma warning disable RS0030
-using System.Collections.Immutable;
 using System.Globalization;
 using Paxos.Protocol.Log;
 
@@ -43,9 +42,9 @@ internal sealed class LeaseMachine : IStateMachine
     {
         revision = context.Index;
         var decoded = LeaseCommand.Decode(command);
-        ImmutableArray<string>? prefixes = null;
+        IReadOnlyList<string>? permissions = null;
         if (decoded is LeaseCommand.Restricted restricted)
-            (prefixes, decoded) = (restricted.Prefixes, restricted.Command);
+            (permissions, decoded) = (restricted.Permissions, restricted.Command);
         switch (decoded)
         {
             case LeaseCommand.Acquire m:
@@ -55,11 +54,11 @@ internal sealed class LeaseMachine : IStateMachine
             case LeaseCommand.Renew m:
                 var states = new TicketState[m.Tickets.Length];
                 for (var i = 0; i < states.Length; i++)
-                    states[i] = Renew(m.Tickets[i], prefixes, context.TimeMs);
+                    states[i] = Renew(m.Tickets[i], permissions, context.TimeMs);
                 output.Result(TicketState.Encode(states));
                 break;
             case LeaseCommand.Release m:
-                if (Find(m.Ticket, prefixes) is { } released)
+                if (Find(m.Ticket, permissions) is { } released)
                     Remove(released, context, output);
                 break;
         }
@@ -132,7 +131,7 @@ internal sealed class LeaseMachine : IStateMachine
         {
             // The owner may count with either timeout.
             Set(before with { TimeoutMs = Math.Max(before.TimeoutMs, command.TimeoutMs) });
-            Renew(earlier, prefixes: null, context.TimeMs);
+            Renew(earlier, permissions: null, context.TimeMs);
             return earlier;
         }
         var holds = queue.Count == 0 || before is { Token: > 0 };
@@ -154,16 +153,13 @@ internal sealed class LeaseMachine : IStateMachine
         return claim.Ticket;
     }
 
-    /// <param name="prefixes">As in <see cref="LeaseCommand.Restricted"/>. Null: all leases.</param>
-    private Claim? Find(ulong ticket, ImmutableArray<string>? prefixes) =>
-        claims.TryGetValue(ticket, out var claim)
-        && (prefixes is not { } some || some.Any(prefix => claim.Name.StartsWith(prefix, StringComparison.Ordinal)))
-            ? claim
-            : null;
+    /// <param name="permissions">As in <see cref="LeaseCommand.Restricted"/>. Null: all leases.</param>
+    private Claim? Find(ulong ticket, IReadOnlyList<string>? permissions) =>
+        claims.TryGetValue(ticket, out var claim) && (permissions is null || Permission.Covers(permissions, claim.Name, isPrefix: false)) ? claim : null;
 
-    private TicketState Renew(ulong ticket, ImmutableArray<string>? prefixes, ulong timeMs)
+    private TicketState Renew(ulong ticket, IReadOnlyList<string>? permissions, ulong timeMs)
     {
-        if (ticket <= revokedThrough || Find(ticket, prefixes) is not { } claim)
+        if (ticket <= revokedThrough || Find(ticket, permissions) is not { } claim)
             return new TicketState(ticket, IsValid: false, Token: 0);
         Set(claim with { DueMs = Math.Max(claim.DueMs, timeMs + claim.TimeoutMs) });
         return new TicketState(ticket, IsValid: true, claim.Token);

@@ -10,7 +10,8 @@ namespace Paxos.Protocol.Registers;
 /// The state machine that stores registers by key. A register's version is the number of the change that wrote it, so a version is never
 /// used again.
 /// </summary>
-internal sealed class RegisterMachine : IStateMachine
+/// <param name="onSessionKey">Gets the user and the key when a user puts a key into a session. No result depends on it.</param>
+internal sealed class RegisterMachine(Action<string, string>? onSessionKey = null) : IStateMachine
 {
     // Every replica holds the results of a slot at once, and a slot of tiny commands could otherwise read a gigabyte.
     private const int MaxSlotReadBytes = 16 * RegisterCommand.MaxValueBytes;
@@ -154,7 +155,7 @@ internal sealed class RegisterMachine : IStateMachine
 
     private RegisterResult ApplyToOne(RegisterCommand command, ulong timeMs, IOutput output)
     {
-        var (before, change) = Run(command, timeMs);
+        var (before, change) = Run(command, command.User, timeMs);
         if (change is null)
             return new RegisterResult(Happened: false, Created: false, before?.Version ?? 0);
         output.Notify(command.Key, change.Value);
@@ -162,7 +163,7 @@ internal sealed class RegisterMachine : IStateMachine
     }
 
     /// <summary>Runs a read, a put or a delete. The change is null if the register stays as it was.</summary>
-    private (StoredRegister? Before, Value? Change) Run(RegisterCommand step, ulong timeMs)
+    private (StoredRegister? Before, Value? Change) Run(RegisterCommand step, string user, ulong timeMs)
     {
         var key = Encoding.UTF8.GetBytes(step.Key);
         var place = Registers.Locate(key);
@@ -174,6 +175,8 @@ internal sealed class RegisterMachine : IStateMachine
         {
             var register = new StoredRegister(key, put.Value.Bytes.Span, Revision, DueAt(timeMs, put.TtlMs), scratch, put.Session);
             state.Put(place, register);
+            if (put.Session != 0 && user.Length > 0)
+                onSessionKey?.Invoke(user, put.Key);
             return (place.Found, register.Change);
         }
         if (place.Found is null)
@@ -204,7 +207,7 @@ internal sealed class RegisterMachine : IStateMachine
         var changes = new List<(string, Value)>(steps.Length);
         foreach (var step in steps)
         {
-            var (before, change) = Run(step, timeMs);
+            var (before, change) = Run(step, transaction.User, timeMs);
             found.Add(new RegisterChange(step is RegisterCommand.Get ? before?.Value : null, before?.Version ?? 0));
             if (change is not null)
                 changes.Add((step.Key, change.Value));

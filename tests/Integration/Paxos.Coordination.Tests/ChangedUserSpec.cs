@@ -25,7 +25,7 @@ public sealed class ChangedUserSpec
         await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, setup: PaxosSetup.Empty.WithUsers(users));
         var node = cluster["a"];
         var named = new User { Name = "ann", TokenHash = Token.Hash(Secret) };
-        var before = wasAdmin ? named with { Admin = [""] } : named with { Write = ["x", "lock/", "old/"] };
+        var before = wasAdmin ? named with { Admin = [""] } : named with { Write = ["x*", "lock/", "old/"] };
         await users.ChangeAsync(new UserChange("ann", null, before), default);
         var app = cluster.StartApp(more: $"paxos.client.token = {Secret}\nakka.remote.dot-netty.tcp.enable-ssl = on");
         var session = await app.Registers.OpenSessionAsync(TimeSpan.FromSeconds(10));
@@ -41,7 +41,7 @@ public sealed class ChangedUserSpec
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         Assert.DoesNotContain(calls, call => call.IsCompleted);
 
-        var after = isKept ? named with { Write = ["x", "lock/"] } : named with { Read = ["other/"] };
+        var after = isKept ? named with { Write = ["x*", "lock/"] } : named with { Read = ["other/"] };
         Assert.True(await users.ChangeAsync(new UserChange("ann", before, after), default));
         await node.Registers.WriteAsync("x1", "new"u8.ToArray());
         await VirtualTime.DelayAsync(TimeSpan.FromMinutes(1));

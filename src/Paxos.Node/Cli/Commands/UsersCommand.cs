@@ -37,7 +37,7 @@ internal static class UsersCommand
                 if (File.Exists(file))
                     throw new UsageException($"--save: {file} exists already. Its token may still be needed.");
                 var token = Token.Create(parsed.GetRequiredValue(name));
-                var user = permissions.UserOf(parsed.GetRequiredValue(name), parsed, run) with { TokenHash = Token.Hash(token) };
+                var user = permissions.UserOf(parsed.GetRequiredValue(name), parsed) with { TokenHash = Token.Hash(token) };
                 if (await ChangeAsync(run, (client, endpoint, each) => client.AddAsync(endpoint, user, each), ct) is not ExitCode.Done and var failure)
                     return failure;
                 if (file is not null)
@@ -62,7 +62,7 @@ internal static class UsersCommand
             [name, .. permissions.All],
             async (parsed, run, ct) =>
             {
-                var user = permissions.UserOf(parsed.GetRequiredValue(name), parsed, run);
+                var user = permissions.UserOf(parsed.GetRequiredValue(name), parsed);
                 return await ChangeAsync(run, (client, endpoint, each) => client.SetAsync(endpoint, user, each), ct);
             },
             "users");
@@ -139,9 +139,9 @@ internal static class UsersCommand
         {
             string[] permissions =
             [
-                .. user.Read.Select(prefix => $"read '{prefix}'"),
-                .. user.Write.Select(prefix => $"write '{prefix}'"),
-                .. user.Admin.Select(prefix => $"admin '{prefix}'"),
+                .. user.Read.Select(keys => $"read '{keys}'"),
+                .. user.Write.Select(keys => $"write '{keys}'"),
+                .. user.Admin.Select(keys => $"admin '{keys}'"),
             ];
             await output.WriteLineAsync(Printable.Line($"{user.Name,-16} {string.Join("  ", permissions)}"));
         }
@@ -152,17 +152,17 @@ internal static class UsersCommand
     private sealed class PermissionOptions
     {
         private readonly Option<string[]> read =
-            Prefixes("--read", "Let the user read all keys and names that begin with P. \"\" means all. Can be repeated");
+            Keys("--read", "Let the user read the key or name P, and all in the folder P/. P* means all that begin with P, and \"\" all. Can be repeated");
 
-        private readonly Option<string[]> write = Prefixes("--write", "Let the user read and write all keys and names that begin with P");
+        private readonly Option<string[]> write = Keys("--write", "Like --read, and let the user write them");
 
         private readonly Option<string[]> admin =
-            Prefixes("--admin", "Like --write, and let the user manage the users for these keys. With \"\", also the members");
+            Keys("--admin", "Like --write, and let the user manage the users for these keys. With \"\", also the members");
 
         public Option[] All => [read, write, admin];
 
-        /// <exception cref="UsageException">The name or a prefix is invalid, or there is no permission.</exception>
-        public User UserOf(string name, ParseResult parsed, ClientRun run)
+        /// <exception cref="UsageException">The name or a permission is invalid, or there is no permission.</exception>
+        public User UserOf(string name, ParseResult parsed)
         {
             var user = new User
             {
@@ -171,14 +171,10 @@ internal static class UsersCommand
                 Write = parsed.GetValue(write)!,
                 Admin = parsed.GetValue(admin)!,
             };
-            if (user.Problem is { } wrong)
-                throw new UsageException(wrong);
-            foreach (var prefix in user.Prefixes.Where(prefix => prefix.EndsWith('*')))
-                run.Terminal.Warn($"the * in '{prefix}' is taken literally. A prefix needs no wildcard.");
-            return user;
+            return user.Problem is { } wrong ? throw new UsageException(wrong) : user;
         }
 
-        private static Option<string[]> Prefixes(string name, string description) =>
+        private static Option<string[]> Keys(string name, string description) =>
             new(name) { Description = description, HelpName = "P", DefaultValueFactory = _ => [] };
     }
 }

@@ -27,17 +27,18 @@ internal sealed class AccessGuard(UserDirectory users)
             return Problem.Unauthenticated(refusal);
         var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
         // The rules decide on the same decoded text that the routes use as the key.
-        (Access Access, string Key)? needed = rule switch
+        (Access Access, string Key, bool IsPrefix)? needed = rule switch
         {
-            Rule.Key => (isRead ? Access.Read : Access.Write, RequestTarget.Name(context)),
-            Rule.Prefix => (HttpMethods.IsDelete(context.Request.Method) ? Access.Write : Access.Read, RequestTarget.Parameter(context, "prefix") ?? ""),
-            Rule.ReadAll => (Access.Read, ""),
+            Rule.Key => (isRead ? Access.Read : Access.Write, RequestTarget.Name(context), false),
+            Rule.Prefix =>
+                (HttpMethods.IsDelete(context.Request.Method) ? Access.Write : Access.Read, RequestTarget.Parameter(context, "prefix") ?? "", true),
+            Rule.ReadAll => (Access.Read, "", true),
             Rule.SomeAdmin when user.Admin.Count > 0 => null,
             Rule.User or Rule.CurrentUser => null,
-            _ => (Access.Admin, ""),
+            _ => (Access.Admin, "", true),
         };
         context.Features.Set(new Caller(user, users, needed));
-        return needed is var (access, key) && user.Refuse(access, key) is { } missing ? Problem.Forbidden(missing) : null;
+        return needed is var (access, key, isPrefix) && user.Refuse(access, key, isPrefix) is { } missing ? Problem.Forbidden(missing) : null;
     }
 
     private ValueTask<(User? User, string Refusal)> UserOfAsync(HttpContext context, bool mayBeRemoved)

@@ -14,7 +14,7 @@ internal sealed class ActivityRoute(RecentActivity activity)
     {
         var (samples, events) = activity.After(DateTimeOffset.FromUnixTimeMilliseconds(After(context)));
         // The log may contain the names of decisions and leases.
-        var mayReadAll = Caller.Of(context) is not { User: var user } || user.Refuse(Access.Read, "") is null;
+        var mayReadAll = Caller.Of(context) is not { User: var user } || user.Refuse(Access.Read, "", isPrefix: true) is null;
         var document = new ActivityDocument(
             [.. samples.Select(SampleDocument.From)],
             mayReadAll ? [.. events.Select(e => new EventDocument(e.At.ToUnixTimeMilliseconds(), e.Level, e.Text))] : null);

@@ -35,7 +35,7 @@ internal sealed class ListRoutes(IPaxos paxos)
     private async Task<Problem?> LeasesAsync(HttpContext context, string kind)
     {
         var (prefix, after, limit) = PagingOf(context);
-        CallerCheck.Demand(Caller.Of(context)?.User, Access.Read, kind + prefix);
+        CallerCheck.Demand(Caller.Of(context)?.User, Access.Read, kind + prefix, isPrefix: true);
         if (paxos is ILeaseSource { Leases: null })
             return Problem.NotFound("This node has no locks, leases and elections, because paxos.leases is off.");
         var page = await LeaseLists.ListAsync(paxos, kind, prefix, after, limit, context.RequestAborted);

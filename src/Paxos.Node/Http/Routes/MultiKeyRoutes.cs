@@ -80,7 +80,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
 
     private async Task<Problem?> ListAsync(HttpContext context)
     {
-        CallerCheck.Demand(Caller.Of(context)?.User, Access.Admin, "");
+        CallerCheck.Demand(Caller.Of(context)?.User, Access.Admin, "", isPrefix: true);
         var after = RequestTarget.Parameter(context, "after") is { } id and not ("" or "0") ? RegisterInputs.Number("after", id) : 0;
         var limit = Math.Min(RegisterInputs.Limit(context), SessionPage.MaxItems);
         var page = SessionPage.Of(await registers.Calls.ListSessionsAsync(after, limit + 1, context.RequestAborted), limit);

@@ -20,7 +20,7 @@ internal sealed class RetirementRoute(IPaxos paxos, AuditLog audit)
         var prefix = RequestTarget.Parameter(context, "prefix")
             ?? throw new ArgumentException("The parameter 'prefix' is missing. Nothing was retired.");
         var (below, isDryRun) = (RequestTarget.Parameter(context, "below"), Flag(context, "dry-run"));
-        CallerCheck.Demand(Caller.Of(context)?.User, Access.Admin, prefix);
+        CallerCheck.Demand(Caller.Of(context)?.User, Access.Admin, prefix, isPrefix: true);
         var call = paxos.RetireDecisionsAsync(prefix, below, Flag(context, "force"), isDryRun, context.RequestAborted);
         var what = UntrustedText.Printable($"retired {new RetiredRange(prefix, below)}", int.MaxValue);
         var found = await (isDryRun ? call : audit.RecordAsync(context, what, call, _ => true));

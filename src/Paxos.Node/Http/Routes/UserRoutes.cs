@@ -125,8 +125,6 @@ internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers,
     {
         // With the permissions from the beginning of the request, an admin could undo its own demotion.
         var caller = Caller.Of(context)!.Current();
-        return user.Prefixes.Select(prefix => caller.Refuse(Access.Admin, prefix)).FirstOrDefault(refusal => refusal is not null) is { } missing
-            ? Problem.Forbidden(missing)
-            : null;
+        return caller.RefuseToManage(user) is { } missing ? Problem.Forbidden(missing) : null;
     }
 }

@@ -91,6 +91,7 @@ public sealed class UsersSpec : IAsyncLifetime, IDisposable
         [
             new() { Name = "reader", Read = ["a/"] },
             new() { Name = "writer", Write = ["a/"], TokenHash = Users.Token.Hash(Token) },
+            new() { Name = "folder", Write = ["a"] },
             new() { Name = "reader-of-all", Read = [""] },
             new() { Name = "writer-of-all", Write = [""] },
         ];
@@ -118,6 +119,24 @@ public sealed class UsersSpec : IAsyncLifetime, IDisposable
                     Assert.True(await RefusalAsync(() => call(client)) is not null, $"{user} may {name}");
             }
         }
+    }
+
+    [Fact]
+    public async Task A_folder_covers_its_key_and_its_keys_but_not_its_prefix()
+    {
+        var client = Client(files.ClientSettings("folder"));
+        foreach (var (_, call, _) in Table.Where(row => row.Name != "wait for a decision" && row.Allowed.Split(' ').Contains("writer")))
+            await call(client);
+        foreach (var (name, call, _) in Table.Where(row => !row.Allowed.Split(' ').Contains("writer")))
+            Assert.True(await RefusalAsync(() => call(client)) is not null, $"The user may {name}");
+
+        var leases = LeasesOf(client);
+        Assert.True((await client.Registers.WriteAsync("a", Blue)).Created);
+        await FirstAsync(client.Registers.WatchAsync("a", isPrefix: false));
+        var ticket = LeaseAnswer.Decode(await leases.ApplyAsync(Acquire("a", "folder"), null, default)).Ticket;
+        Assert.True(TicketState.Decode(await leases.ApplyAsync(new LeaseCommand.Renew([ticket]).Encode(), null, default))[0].IsValid);
+        Assert.Contains("for 'a*'", await RefusalAsync(() => leases.QueryAsync(LeaseListing.Question(new("a", "", 1)), false, default)));
+        Assert.Contains("for 'a*'", await RefusalAsync(() => FirstAsync(leases.WatchAsync("lease/a", true, null, default))));
     }
 
     [Fact]

@@ -58,7 +58,7 @@ public sealed class UndecodableCommandSpec
 
         await cluster.RollAsync(Old);
         await cluster.RollAsync(Old);
-        Assert.NotEmpty(cluster.Lines("a", "Group shop uses log rules 12"));
+        Assert.NotEmpty(cluster.Lines("a", $"Group shop uses log rules {Protocol.Log.LogRules.Newest}"));
         Assert.Equal("tea", await cluster.ItemsAsync("a"));
     });
 

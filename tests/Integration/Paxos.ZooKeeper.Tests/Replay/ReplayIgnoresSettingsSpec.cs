@@ -26,6 +26,7 @@ public sealed class ReplayIgnoresSettingsSpec
         ["paxos.http-hosts"] = "[example.com]",
         ["paxos.insecure"] = "[nodes]",
         ["paxos.log-format"] = "json",
+        ["paxos.log.newest-rules"] = "12",
         ["paxos.log.skip-undecodable"] = "[\"default:1000\", \"zookeeper:1000\"]",
         ["paxos.journal-plugin"] = "\"paxos.sqlite-journal\"",
         ["paxos.client.cluster"] = "other",
@@ -48,7 +49,6 @@ public sealed class ReplayIgnoresSettingsSpec
     [
         ("The data directory refuses another value.", ["paxos.cluster", "paxos.node", "paxos.protocol", "paxos.registers.groups"]),
         ("The data directory of a cluster refuses it.", ["paxos.single-node"]),
-        ("This release has only one valid value.", ["paxos.log.newest-rules"]),
         ("It says where the log is.", ["paxos.data-dir", "paxos.temporary-data", ".connection-string"]),
         ("It only says how nodes find each other.", ["paxos.founders", "paxos.address", ".method", ".service-name", ".port-name"]),
         ("The node would be no member.", ["paxos.cluster-role"]),

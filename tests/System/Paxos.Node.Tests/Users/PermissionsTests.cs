@@ -91,6 +91,26 @@ public sealed class PermissionsTests : IAsyncLifetime, IDisposable
         Assert.Equal(status != 403, await Node.Registers.ReadAsync("a/x") is not null);
     }
 
+    [Theory]
+    [InlineData("shop", "shop shop/x ?prefix=shop/")]
+    [InlineData("shop/", "shop/x ?prefix=shop/")]
+    [InlineData("shop*", "shop shop/x shop-payments/x ?prefix=shop/ ?prefix=shop")]
+    [InlineData("", "shop shop/x shop-payments/x ?prefix=shop/ ?prefix=shop ?prefix=")]
+    public async Task A_permission_covers_the_keys_that_its_form_says(string permission, string allowed)
+    {
+        Assert.Equal(0, (await RunAsync("set", "ann", "--write", permission)).ExitCode);
+        Assert.Contains($"write '{permission}'", (await RunAsync("list")).Output);
+
+        foreach (var keys in (string[])["shop", "shop/x", "shop-payments/x", "?prefix=shop/", "?prefix=shop", "?prefix="])
+        {
+            foreach (var method in (string[])["GET", "DELETE"])
+            {
+                var status = await SendAsync("ann", $"{method} /v1/registers{(keys[0] == '?' ? "" : "/")}{keys}");
+                Assert.Equal((method, keys, allowed.Split(' ').Contains(keys)), (method, keys, status != 403));
+            }
+        }
+    }
+
     [Fact]
     public async Task An_admin_cannot_undo_its_demotion_with_a_request_that_began_before()
     {
@@ -146,7 +166,7 @@ public sealed class PermissionsTests : IAsyncLifetime, IDisposable
         var racing = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
         var next = Ann with { TokenHash = Token.Hash("ann.next") };
         var log = new StandInUserLog(racing.NewMachine());
-        racing.Open(log);
+        racing.Open(log, StandInUserLog.Rules);
         foreach (var user in Known)
             await log.ApplyAsync(new UserChange(user.Name, null, user));
         log.Overtaking = new UserChange("ann", Ann, next);

@@ -136,6 +136,31 @@ public sealed class LeaseMachineTests
         Assert.Equal(("", "b"), (Holder("a/job").Owner, Holder("b/job").Owner));
     }
 
+    [Theory]
+    [InlineData("job", "job job/1")]
+    [InlineData("job/", "job/1")]
+    [InlineData("job*", "job job/1 job-2 job*")]
+    [InlineData("job**", "job*")]
+    public void A_restricted_user_renews_the_leases_that_its_permission_covers(string permission, string renewed)
+    {
+        string[] names = ["job", "job/1", "job-2", "job*"];
+        foreach (var name in names)
+            Acquire("a", lease: name);
+        foreach (var other in (string[])["other", "other/"])
+        {
+            Apply(400, new LeaseCommand.Restricted([other, permission], new LeaseCommand.Renew([1, 2, 3, 4])).Encode());
+            Assert.Equal(renewed.Split(' '), TicketState.Decode(output.Last).Where(state => state.IsValid).Select(state => names[state.Ticket - 1]));
+        }
+    }
+
+    [Fact]
+    public void A_plain_prefix_has_the_form_of_log_rules_12()
+    {
+        byte[] stored = [4, 1, 3, .. "job"u8, 3, 7];
+        Assert.Equal(stored, new LeaseCommand.Restricted(["job*"], new LeaseCommand.Release(7)).Encode().Bytes.ToArray());
+        Assert.Equal("job*", Assert.Single(Assert.IsType<LeaseCommand.Restricted>(LeaseCommand.Decode(new Value(stored))).Permissions));
+    }
+
     [Fact]
     public void Owners_that_wait_must_renew_their_places()
     {

@@ -1,0 +1,51 @@
+using Paxos.Actors.Clients;
+using Paxos.Actors.Registers;
+using Paxos.Actors.Users;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests.Clients;
+
+public sealed class PermissionChangeSpec
+{
+    private static readonly User Ann = new() { Name = "ann", Write = ["a/", "b/"] };
+
+    [Theory]
+    [InlineData("b/x", false, false)]
+    [InlineData("b/x", true, false)]
+    [InlineData("a/x", false, true)]
+    public Task A_session_ends_if_a_late_write_gives_it_a_forbidden_key(string key, bool inTransaction, bool isKept) => VirtualTime.RunAsync(async () =>
+    {
+        var users = new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock);
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, "paxos.registers.groups = 2", PaxosSetup.Empty.WithUsers(users));
+        var registers = (ReplicatedRegisters)cluster["a"].Registers;
+        await users.ChangeAsync(new UserChange("ann", null, Ann), default);
+        // The node that takes these calls has not learned of the change.
+        var late = new ReplicatedRegisters(registers.Calls, command => RegisterAccess.Authorize(Ann, command));
+        var session = await late.CreateSessionAsync(timeoutMs: 3_600_000, default);
+        await late.PutAsync("a/own", "1"u8.ToArray(), new() { Session = session });
+        var narrowed = Ann with { Write = ["a/"] };
+        Assert.True(await users.ChangeAsync(new UserChange("ann", Ann, narrowed), default));
+        await RegisterAccess.CloseForbiddenSessionsAsync(narrowed, registers, default);
+
+        await (inTransaction
+            ? (Task)late.TransactAsync(new() { Then = [RegisterStep.Put(key, "1"u8.ToArray(), session: session)] })
+            : late.PutAsync(key, "1"u8.ToArray(), new() { Session = session }));
+        Assert.NotNull(await registers.ReadAsync(key));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+
+        Assert.Equal((isKept, isKept), (await registers.ReadAsync(key) is not null, await registers.ReadAsync("a/own") is not null));
+    });
+
+    [Fact]
+    public Task A_folder_needs_log_rules_13() => VirtualTime.RunAsync(async () =>
+    {
+        var users = new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock);
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, "paxos.log.newest-rules = 12", PaxosSetup.Empty.WithUsers(users));
+        Task<bool> AddAsync(string permission) => users.ChangeAsync(new UserChange("ann", null, Ann with { Read = [permission] }), default);
+
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(() => AddAsync("shop"));
+
+        Assert.Contains("write 'shop/' for the keys in that folder, or 'shop*'", refusal.Message, StringComparison.Ordinal);
+        Assert.True(await AddAsync("shop*"));
+    });
+}
