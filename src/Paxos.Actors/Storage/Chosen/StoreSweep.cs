@@ -84,7 +84,7 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
         }
     }
 
-    /// <summary>Frees the space that sweeps in format 2 have left between the kept rows. The store must allow format 3.</summary>
+    /// <summary>Frees the space that sweeps in format 2 have left between the kept rows.</summary>
     /// <inheritdoc cref="Steps"/>
     public IEnumerable<bool> PackSteps()
     {

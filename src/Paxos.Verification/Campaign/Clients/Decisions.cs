@@ -92,7 +92,7 @@ internal sealed class Decisions(World world)
     public async Task ListAsync(Client client)
     {
         var before = decided.ToList();
-        var (outcome, page) = await client.CallAsync(ct => client.Paxos.ListDecisionsAsync("decision/", ct: ct));
+        var (outcome, page) = await client.CallAsync(ct => client.Paxos.ListDecisionsAsync("", ct: ct));
         if (outcome != Outcome.Answered || page is not { Next: null })
             return;
         world.Count(Rare.DecisionsListed, before.Count > 0);

@@ -58,7 +58,12 @@ public sealed class MixedNamesTests : IDisposable
     {
         var names = Names(kinds: 2, isRandom: false);
         using var store = Filled("mixed", names);
-        _ = Retire(store, 0).Count();
+        // A sweep in format 2 deleted the rows, and left the others in their pages.
+        _ = Retire(store, 0);
+        IndexedName[] retired =
+            [.. store.Tables.Rows(0, store.State.Head).Select(row => row.Header!.Value.Indexed).Where(row => store.State.Retired.Covers(row.Name))];
+        store.Delete(retired, fromIndex: false);
+        store.Delete(retired, fromIndex: true);
         store.RewriteInFormat2();
         using var onlyKept = Filled("kept", AssertWhole(store, names));
         Assert.InRange(FileBytes(store) - store.Tables.FreeBytes, FileBytes(onlyKept) * 1.8, long.MaxValue);
