@@ -64,7 +64,7 @@ internal static class NodeSetup
                 settings.DataDirectory,
                 settings.Cluster,
                 settings.Node,
-                settings.Bootstrap || settings.Join || settings.AutoJoin,
+                settings.Members.ContainsKey(settings.Node) || settings.Join || settings.AutoJoin,
                 registerGroups: settings.KeyLayout,
                 protocols: Protocols(settings, setup),
                 isBeingFilled: !setup.Succession.IsNone,

@@ -14,8 +14,8 @@ public static class PaxosEndpoints
     internal const string Prefix = "/paxos";
 
     /// <summary>
-    /// Maps the routes of <c>paxos node</c> for the status, the members, self-healing and backups below <c>/paxos</c>. The app's services
-    /// must include its <see cref="ActorSystem"/>, as they do with Akka.Hosting.
+    /// Maps the routes of <c>paxos node</c> for the status, the founding, the members, self-healing and backups below <c>/paxos</c>. The
+    /// app's services must include its <see cref="ActorSystem"/>, as they do with Akka.Hosting.
     /// </summary>
     /// <param name="policy">
     /// The name of an authorization policy that each request must meet, also with <c>AllowAnonymous</c>. A backup contains all data.

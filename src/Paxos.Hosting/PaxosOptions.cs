@@ -25,8 +25,14 @@ public sealed class PaxosOptions
     public IDictionary<string, string>? Members { get; set; }
 
     /// <summary>
-    /// True: if the data directory is empty, this node forms a new cluster with the other members. Later this setting has no effect, so it
-    /// may stay on.
+    /// True: this start orders the empty founders to found a new cluster, as <c>paxos init</c> does. It also works with
+    /// <see cref="WaitUntilReady"/>. Take it from an argument or a variable of one start, and never from a file.
+    /// </summary>
+    public bool? Init { get; set; }
+
+    /// <summary>
+    /// True: the founders found a new cluster whenever all of them are empty, also if their volumes are only missing. Use it only for data
+    /// that may be lost. The default is true if all founders are on loopback.
     /// </summary>
     public bool? Bootstrap { get; set; }
 
@@ -36,7 +42,7 @@ public sealed class PaxosOptions
     /// </summary>
     public bool? Join { get; set; }
 
-    /// <summary>True: if the data directory is empty, this node joins the cluster if one exists, and otherwise founds it with the others.</summary>
+    /// <summary>True: if the data directory is empty, this node joins the cluster if one exists, and otherwise waits for the order to found it.</summary>
     public bool? AutoJoin { get; set; }
 
     /// <summary>The ids of the nodes that form the cluster. Use it instead of <see cref="Members"/> if their addresses are discovered.</summary>
@@ -139,6 +145,7 @@ public sealed class PaxosOptions
         ("cluster", Cluster),
         ("node", Node),
         ("members", Members?.ToDictionary(member => member.Key, member => (object?)Hocon.Settings(("address", member.Value)))),
+        ("init", Init),
         ("bootstrap", Bootstrap),
         ("join", Join),
         ("auto-join", AutoJoin),

@@ -1,4 +1,4 @@
-# Three nodes that form and heal a cluster by themselves. docs/operations/kubernetes.md explains this file. It needs cert-manager.
+# Three nodes that heal their cluster after one "paxos init". docs/operations/kubernetes.md explains this file. It needs cert-manager.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -167,6 +167,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case ApplicantHeard:
                 healer.Tell(message);
                 break;
+            case FoundCall:
+                formation.Tell(message);
+                break;
             case ChangeCall or TransferCall or PauseCall or ChangeRefused:
                 members.Forward(message);
                 break;

@@ -55,9 +55,11 @@ public sealed class PaxosSettings
             Discovery = DiscoverySettings.Read(read.Section("discovery"), "paxos.discovery", role);
             Node = AutoJoin && read.Text("node") is "" ? IdFromHostName() : new NodeId(read.Id("node"));
             Members = FounderList.Read(paxos.GetConfig("members"), read.Texts("founders"), Discovery is not null);
-            Bootstrap = read.Flag("bootstrap") && !AutoJoin;
+            FoundsOnLoopback = read.Word("bootstrap") == "auto";
+            Bootstrap = !FoundsOnLoopback && read.Flag("bootstrap");
+            Init = read.Flag("init");
             Join = read.Flag("join");
-            if (Bootstrap && Join)
+            if (Bootstrap && Join && !AutoJoin)
             {
                 throw Wrong(
                     "join", "is on, and so is paxos.bootstrap. Use join if the cluster exists already, or bootstrap to form a new one");
@@ -149,11 +151,18 @@ public sealed class PaxosSettings
 
     public MemberSettings Self { get; }
 
+    /// <summary>True if this node has the standing order to found a cluster whenever all founders are empty.</summary>
     public bool Bootstrap { get; }
+
+    /// <summary>True if founders that are all on loopback need no order.</summary>
+    internal bool FoundsOnLoopback { get; }
+
+    /// <summary>True if this start orders the founding.</summary>
+    internal bool Init { get; }
 
     public bool Join { get; }
 
-    /// <summary>True if an empty node joins the cluster if one exists, and otherwise founds it with the other founders.</summary>
+    /// <summary>True if an empty node joins the cluster if one exists, and otherwise waits for the order to found it.</summary>
     public bool AutoJoin { get; }
 
     internal TimeSpan FoundAfter { get; }
@@ -308,7 +317,7 @@ public sealed class PaxosSettings
                 : named with { Address = address };
         }
         var members = string.Join(", ", Members.Keys);
-        if (Bootstrap)
+        if (Bootstrap && !AutoJoin)
             throw Wrong("node", $"is '{Node}', which is not one of paxos.members ({members}). Only those can use paxos.bootstrap");
         if (string.IsNullOrEmpty(address))
             throw Wrong("node", $"is '{Node}', which is not one of paxos.members ({members}). To join them, set paxos.address");

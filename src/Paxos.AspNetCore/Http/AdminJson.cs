@@ -10,6 +10,7 @@ namespace Paxos.AspNetCore.Http;
 [JsonSerializable(typeof(BallotDocument))]
 [JsonSerializable(typeof(MemberRequest))]
 [JsonSerializable(typeof(PauseDocument))]
+[JsonSerializable(typeof(InitDocument))]
 [JsonSerializable(typeof(LeaderRequest))]
 [JsonSerializable(typeof(ConfigurationDocument))]
 [JsonSerializable(typeof(LeaderDocument))]

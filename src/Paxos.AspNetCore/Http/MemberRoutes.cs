@@ -11,9 +11,14 @@ internal sealed record MemberRequest(string? Action, string? Id, string? Address
 
 internal sealed record LeaderRequest(string? Id);
 
-/// <summary>Serves <c>POST /v1/members</c>, <c>POST /v1/leader</c> and <c>POST /v1/healing</c>.</summary>
+/// <summary>The answer to <c>POST /v1/init</c>.</summary>
+/// <param name="Founded">False: the cluster exists already.</param>
+internal sealed record InitDocument(bool Founded);
+
+/// <summary>Serves <c>POST /v1/init</c>, <c>POST /v1/members</c>, <c>POST /v1/leader</c> and <c>POST /v1/healing</c>.</summary>
 internal sealed class MemberRoutes(Func<IMembers> members, Func<NodeStatus> status, AuditLog audit)
 {
+    public const string Init = "/v1/init";
     public const string Members = "/v1/members";
     public const string Leader = "/v1/leader";
     public const string Healing = "/v1/healing";
@@ -23,9 +28,18 @@ internal sealed class MemberRoutes(Func<IMembers> members, Func<NodeStatus> stat
 
     public void Map(IEndpointRouteBuilder app)
     {
+        Resource.Map(app, Init, Rule.Admin).Post(FoundAsync);
         Resource.Map(app, Members, Rule.Admin).Post(ChangeAsync);
         Resource.Map(app, Leader, Rule.Admin).Post(LeadAsync);
         Resource.Map(app, Healing, Rule.Admin).Post(PauseAsync);
+    }
+
+    private async Task<Problem?> FoundAsync(HttpContext context)
+    {
+        var ct = context.RequestAborted;
+        var isFounded = await audit.RecordAsync(context, "founded the cluster", members().FoundAsync(ct), founded => founded);
+        await context.Response.WriteAsJsonAsync(new InitDocument(isFounded), AdminJson.Http.InitDocument, cancellationToken: ct);
+        return null;
     }
 
     private async Task<Problem?> ChangeAsync(HttpContext context)

@@ -62,7 +62,7 @@ internal sealed class NodeNarrator(RunningNode node, NodeConfiguration configura
         {
             NodeState.Running => $"{(wasReady ? "not ready" : node.IsNew ? "starting" : "recovered")}: {status.Missing}",
             NodeState.Forming when configuration.Settings.Join || configuration.Settings.AutoJoin => $"joining: {status.Reason}",
-            NodeState.Forming => $"forming: all nodes must hear each other for the first time. {status.Reason}",
+            NodeState.Forming => $"forming: {status.Reason}",
             NodeState.Recovering => $"recovering: {status.Reason ?? "reads its journal"}",
             _ => $"{StatusDocument.NameOf(status.State)}: {status.Reason}",
         };

@@ -2,7 +2,7 @@ namespace Paxos.Protocol;
 
 /// <summary>
 /// Decides whether an empty node joins a cluster or founds one (<c>paxos.auto-join</c>). One Hello from a member rules out founding for
-/// good. Founding itself is the work of <see cref="Formation"/>, and needs every founder.
+/// good. Founding itself is the work of <see cref="Formation"/>, and needs an order and every founder.
 /// </summary>
 internal sealed class ClusterSearch(Member self)
 {
@@ -13,9 +13,6 @@ internal sealed class ClusterSearch(Member self)
     private readonly SortedSet<NodeId> withOtherGenesis = [];
     private Member shownBy;
 
-    /// <summary>The host sets this when all nodes that it can find have had the time to answer.</summary>
-    public bool HasAskedEveryone { get; set; }
-
     /// <summary>The newest configuration that a member has shown. Null: no member has answered.</summary>
     public Configuration? Existing { get; private set; }
 
@@ -25,7 +22,7 @@ internal sealed class ClusterSearch(Member self)
     /// <summary>The nodes that began to found a cluster without this data directory, and have not seen it open.</summary>
     public IReadOnlyCollection<NodeId> WithOtherGenesis => withOtherGenesis;
 
-    public bool MayFound => HasAskedEveryone && Existing is null && withOtherGenesis.Count == 0;
+    public bool MayFound => Existing is null && withOtherGenesis.Count == 0;
 
     public bool MayApply => Existing is not null && Rivals is null;
 

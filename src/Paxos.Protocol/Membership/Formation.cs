@@ -76,7 +76,21 @@ internal sealed class Formation
 
     private bool Joins => joins || Search?.Existing is not null;
 
-    private bool MayFound => !joins && Search?.MayFound != false;
+    /// <inheritdoc cref="Founding.HasStandingOrder"/>
+    public bool HasStandingOrder { get => founding.HasStandingOrder; set => founding.HasStandingOrder = value; }
+
+    /// <summary>The host sets this when the members of a living cluster have had the time to reach this node.</summary>
+    public bool HasAskedEveryone { get; set; }
+
+    /// <summary>True if the founders need no further order.</summary>
+    public bool IsOrdered => founding.IsOrdered || founding.HasBegunElsewhere;
+
+    public bool HasHeardAllFounders => founding.HasHeardAll;
+
+    // A standing order without auto-join is for data that may be lost, so it does not wait for a living cluster.
+    private bool MayFound => !joins && Search?.MayFound != false && (HasAskedEveryone || (HasStandingOrder && Search is null));
+
+    private bool MayOrder => isBorn && Genesis is null && Reason is null && MayFound;
 
     /// <inheritdoc cref="KnownMembers.Genesis"/>
     public Configuration? Genesis => members.Genesis;
@@ -190,6 +204,12 @@ internal sealed class Formation
         return next;
     }
 
+    /// <summary>
+    /// Orders the founding with the founders' present data directories. Returns false, and keeps nothing, if it is too early or too late.
+    /// </summary>
+    /// <param name="answers">Returns true if the founder has been heard recently.</param>
+    public bool TakeOrder(Predicate<Member> answers) => MayOrder && founding.TakeOrder(answers);
+
     public void Recover(Event @event)
     {
         isWriting = false;
@@ -227,6 +247,7 @@ internal sealed class Formation
         {
             Rules = Rules,
             IsApplicant = Genesis is null ? Search?.MayApply == true : IsEvicted,
+            Order = MayOrder ? founding.Order : null,
         };
 
     /// <inheritdoc cref="KnownMembers.Adopt"/>

@@ -11,6 +11,10 @@ namespace Paxos.Protocol;
 /// disk before it tells other nodes, and never adopts another one. A genesis opens only when every incarnation in it has told the others.
 /// So two open geneses have no incarnation in common. The proof assumes one list of members, so a node adopts only a genesis with the
 /// members of its settings.
+/// <para>
+/// Empty founders cannot tell a first start from the loss of all their disks, so a genesis needs an order. An order names the incarnations
+/// of all founders, and is never stored. So it founds nothing once a data directory was replaced, however late it arrives.
+/// </para>
 /// </remarks>
 /// <param name="settings">The members that the settings name. Their incarnations are unknown.</param>
 /// <param name="succession">For the genesis of a cluster that begins with the data of another one.</param>
@@ -19,26 +23,55 @@ internal sealed class Founding(Identity self, Configuration settings, Succession
 {
     private readonly RefusalText text = new(self);
 
-    // The incarnation and the log rules in the last Hello of each node.
-    private readonly Dictionary<NodeId, (Member Member, ulong Rules)> heard = [];
+    // The last Hello of each node.
+    private readonly Dictionary<NodeId, (Member Member, Hello Hello)> heard = [];
 
     // The members that hold this node's genesis.
     private readonly HashSet<NodeId> holders = [];
     private bool isOpenElsewhere;
+    private Configuration? order;
 
     public Configuration Settings => settings;
 
     public bool IsFounder(NodeId node) => settings.Everyone.Contains(node);
 
-    public void Hear(Member from, Hello hello) => heard[from.Id] = (from, hello.Rules);
+    /// <summary>True if this node orders the founding with whichever founders it hears.</summary>
+    public bool HasStandingOrder { get; set; }
+
+    /// <summary>The order that this node passes on to the first voter, or null.</summary>
+    public Configuration? Order => HasStandingOrder ? Founders : order;
+
+    /// <summary>True if this node or another founder has an order for the data directories that the founders have now.</summary>
+    public bool IsOrdered => Founders is { } founders
+        && (HasStandingOrder || Fits(order, founders) || Others(settings).Any(node => Fits(heard[node].Hello.Order, founders)));
+
+    /// <summary>True if a founder holds a genesis that names this node.</summary>
+    public bool HasBegunElsewhere => heard.Values.Any(last => last.Hello.Genesis?.Names(self.Member) == true);
+
+    public bool HasHeardAll => Others(settings).All(heard.ContainsKey);
+
+    private Configuration? Founders => HasHeardAll
+        ? new Configuration(Configuration.FirstEpoch, settings.Voters.Select(Alive), settings.Learners.Select(Alive), settings.Rule)
+        : null;
+
+    public void Hear(Member from, Hello hello) => heard[from.Id] = (from, hello);
+
+    /// <inheritdoc cref="Formation.TakeOrder"/>
+    public bool TakeOrder(Predicate<Member> answers)
+    {
+        if (!HasHeardAll || !Others(settings).All(node => !heard[node].Hello.IsOpen && answers(heard[node].Member)))
+            return false;
+        order = Founders;
+        return true;
+    }
 
     /// <summary>Returns the genesis if this node is to build it now, or else null.</summary>
     /// <remarks>Only the first voter builds one, so two geneses are rare even if directories are deleted while the cluster forms.</remarks>
     public Configuration? Build(ulong ownRules)
     {
-        if (settings.Voters[0].Id != self.Node || !Others(settings).All(heard.ContainsKey))
+        if (settings.Voters[0].Id != self.Node || !IsOrdered)
             return null;
-        var rules = Others(settings).Select(node => heard[node].Rules).Append(ownRules).Min();
+        var rules = Others(settings).Select(node => heard[node].Hello.Rules).Append(ownRules).Min();
         return new Configuration(Configuration.FirstEpoch, settings.Voters.Select(Alive), settings.Learners.Select(Alive), settings.Rule)
         {
             Succession = succession,
@@ -47,8 +80,6 @@ internal sealed class Founding(Identity self, Configuration settings, Succession
             ClusterId = succession.IsNone ? NewId : inheritedId,
             HasStore = true,
         };
-
-        Member Alive(Member member) => member.Id == self.Node ? self.Member : heard[member.Id].Member;
     }
 
     /// <summary>Returns why a node without a genesis must not adopt this one, or null.</summary>
@@ -101,6 +132,12 @@ internal sealed class Founding(Identity self, Configuration settings, Succession
 
     // The incarnation is random, and builds only one genesis.
     private ulong NewId => (ulong)(self.Incarnation.Number & ulong.MaxValue);
+
+    // An order with other ids fits too. Its sender then refuses the genesis, and says that the settings differ.
+    private static bool Fits(Configuration? order, Configuration founders) =>
+        order is not null && founders.Everyone.All(node => order.Find(node) is not { } ordered || founders.Names(ordered));
+
+    private Member Alive(Member member) => member.Id == self.Node ? self.Member : heard[member.Id].Member;
 
     private string? WhyNotNamed(Configuration theirs, Member from) =>
         theirs.Find(self.Node) is not { } known ? text.NoMember(theirs, from)

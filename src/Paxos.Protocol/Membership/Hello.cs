@@ -22,6 +22,9 @@ internal sealed record Hello(
     /// <summary>True if the sender asks self-healing to make it a member.</summary>
     public bool IsApplicant { get; init; }
 
+    /// <summary>The incarnations that the sender was ordered to found the cluster with. Null: it has no order.</summary>
+    public Configuration? Order { get; init; }
+
     /// <summary>
     /// True if releases before 0.2.0 must read the sender's numbers of events as 0. They do not count its kind of journal, so after a
     /// rollback they would take it for an older copy.

@@ -8,7 +8,7 @@ internal sealed class RefusalText(Identity self)
         + "same name with another, empty data directory and --join, and run 'paxos members replace'.";
 
     private const string IfNobodyWasReady =
-        "You can also stop all nodes, move all their data directories aside and start them again with --bootstrap, but only if no node "
+        "You can also stop all nodes, move all their data directories aside, start them again and run 'paxos init', but only if no node "
         + "of this cluster was ever ready. Otherwise, the new cluster lacks your data.";
 
     private const string KeepDirectory = "Keep its data directory until you have checked that the cluster serves all its data.";
@@ -78,14 +78,14 @@ internal sealed class RefusalText(Identity self)
     public string RulesAreNewer(ulong first, ulong supported) =>
         $"Cluster '{self.Cluster}' is forming with log rules {first}, which this node ({self.Node}) supported when it first started. Now it "
         + $"supports rules up to {supported}. Start it with the newer version, and without paxos.log.newest-rules. Nothing is decided "
-        + "yet, so you can also stop all nodes, move all their data directories aside and start them again with --bootstrap.";
+        + "yet, so you can also stop all nodes, move all their data directories aside, start them again and run 'paxos init'.";
 
     public string TwoGeneses(Configuration genesis, Configuration theirs, Member from) =>
         $"This node ({self.Node}) and node {from.Id} hold different beginnings of cluster '{self.Cluster}'. This node has the members "
         + $"{Describe(genesis, named: true)}, and node {from.Id} has {Describe(theirs, named: true)}. A data directory was deleted, or the "
         + "settings differed, while the cluster formed. No node has taken part with either beginning, and none can. If these data "
         + "directories have replaced older ones, put the old ones back. Otherwise, name the same members on every node, stop all "
-        + "nodes, move all their data directories aside and start them again with --bootstrap.";
+        + "nodes, move all their data directories aside, start them again and run 'paxos init'.";
 
     public static string Name(Member member) => $"{member.Id}, incarnation {member.Incarnation}";
 

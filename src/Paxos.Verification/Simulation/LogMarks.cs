@@ -51,6 +51,16 @@ internal static class LogMarks
     ];
 }
 
+/// <summary>Rare events of runs with <see cref="SimulationOptions.FoundsByOrder"/>.</summary>
+internal static class FoundingMarks
+{
+    public const string Repeated = "the order to found the cluster was repeated";
+    public const string Lost = "a crash lost the order to found the cluster";
+    public const string ToWiped = "an empty node of a living cluster was ordered to found one";
+
+    public static readonly string[] All = [Repeated, Lost, ToWiped];
+}
+
 internal static class DecisionMarks
 {
     public const string Decided = "a name was decided";

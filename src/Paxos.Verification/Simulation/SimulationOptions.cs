@@ -158,6 +158,10 @@ public sealed record SimulationOptions
     /// <summary>True: nodes come and go, and only self-healing changes the members.</summary>
     public bool Heals { get; init; }
 
+    /// <summary>True: the nodes have no standing order, and an operator orders the founding at any node, all through the run.</summary>
+    [JsonInclude]
+    internal bool FoundsByOrder { get; init; }
+
     /// <summary>True: <see cref="SimulationResult.Trace"/> records all events.</summary>
     public bool IsTraced { get; init; }
 
@@ -282,6 +286,7 @@ public sealed record SimulationOptions
         return drawn with
         {
             Heals = true,
+            FoundsByOrder = seed % 4 == 0,
             // Real nodes have only majorities.
             Rule = null,
             WaitsForDecisions = true,

@@ -136,7 +136,6 @@ internal sealed class BankNode(IReplicatedMachine<Transfer, long> bank)
         }
         paxos {
           node = {{id}}
-          bootstrap = on
           data-dir = "{{directory.Replace('\\', '/')}}/{{id}}"
           # Small values, so that the short run of this sample includes snapshots and restarts from them.
           log.snapshot-every-slots = 200

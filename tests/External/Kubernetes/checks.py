@@ -54,14 +54,20 @@ def checks(work):
             until(lambda: all(pods.probe(name, kind) for kind in ('startupProbe', 'livenessProbe', 'readinessProbe')))
         until(lambda: (members := paxos('members')).count(' voter ') == 3 and 'is done' in members)
 
+    def found():
+        for name in founders:
+            pods.start(name)
+        for name in founders:
+            until(lambda: 'nobody has ordered' in paxos('status', host=f'{name}.{pods.domain}'))
+        assert paxos('init', host=f'paxos-0.{pods.domain}') == 'founded'
+        healed()
+
     def app(host: str) -> str:
         paxos('users', 'add', 'shop', '--read', 'lamp', '--save', work / f'{host}.token')
         return run('dotnet', work / 'app/bin/Debug/net10.0/app.dll', host, shop, env={**env, **api.mount_account()})
 
     founders = [f'paxos-{number}' for number in range(pods.set['replicas'])]
-    for name in founders:
-        pods.start(name)
-    healed()
+    found()
     paxos('set', 'lamp', 'on')
     yield 'IPv4-only pods found a cluster, and pass their probes'
 
@@ -94,13 +100,12 @@ def checks(work):
         pods.start(name)
     for name in founders:
         until(lambda: "run 'paxos recover'" in paxos('status', host=f'{name}.{pods.domain}'))
-    yield 'all founders lose their volumes, hear the learner, and found no second cluster'
+    assert paxos('init', host=f'paxos-0.{pods.domain}') == 'the cluster exists already'
+    yield 'all founders lose their volumes, hear the learner, and despite an order found no second cluster'
 
     for kind, pods.networks in (('dual-stack', [IPV4, IPV6]), ('IPv6-only', [IPV6])):
         pods.clear()
-        for name in founders:
-            pods.start(name)
-        healed()
+        found()
         paxos('set', 'lamp', kind)
         pods.kill('paxos-0', keeps_volume=False)
         pods.start('paxos-0')

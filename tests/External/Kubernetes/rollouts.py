@@ -70,7 +70,10 @@ def check_rollouts(work: Path, api: ControlPlane, pods: Pods, paxos: Callable[..
     until(lambda: images() == [MISSING_IMAGE] * 3)
     kubelet.sync()
     set_image('paxos:1')
-    Rollout(work, kubelet).expect(0, 'has settled', NAMES[::-1], ready=0)
+    rollout = Rollout(work, kubelet)
+    rollout.wait_for(lambda: sorted(pods.addresses) == NAMES and all(pods.probe(name, 'startupProbe') for name in NAMES))
+    assert paxos('init', host=f'paxos-0.{pods.domain}') == 'founded'
+    rollout.expect(0, 'has settled', NAMES[::-1], ready=0)
     paxos('set', 'lamp', 'kept')
     yield 'rollout.sh repairs an installation with a missing image'
 

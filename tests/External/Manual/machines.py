@@ -28,9 +28,9 @@ class Host:
 def follow(account: Account, terminal: Terminal) -> None:
     if os.geteuid() != 0:
         raise Mismatch('Only root can make the namespaces.')
-    *build, start_in_clone = account.page('README.md').section('Run nodes on several machines').commands()
-    *same_build, start, status = account.page('docs/operations/cluster.md').section('Start three machines').commands()
-    terminal.check(build == same_build, 'the README and cluster.md prepare the machines in the same way')
+    *build, start_in_clone, init = account.page('README.md').section('Run nodes on several machines').commands()
+    *same_build, start, same_init, status = account.page('docs/operations/cluster.md').section('Start three machines').commands()
+    terminal.check(build == same_build and init == same_init, 'the README and cluster.md prepare the machines in the same way')
     for command in build:
         terminal.run(command)
 
@@ -38,16 +38,17 @@ def follow(account: Account, terminal: Terminal) -> None:
     operator.set_up(f'ip link add lan up type bridge; ip address add {OPERATOR}/24 dev lan')
     hosts = {name: add_host(name, operator, account, terminal) for name in ADDRESSES}
 
-    def start_node(name: str, command: Command) -> None:
+    def start_node(name: str, command: Command, ready: str) -> None:
         terminal.open(account.clone, hosts[name].prefix + AS_NOBODY)
-        terminal.start(Command(command.line.replace('node-a', f'node-{name}')), ready=f'node {name} of cluster')
+        terminal.start(Command(command.line.replace('node-a', f'node-{name}')), ready=ready)
         terminal.open(account.clone, operator.prefix)
 
     def cli(arguments: str, node: str) -> str:
         return re.sub(r'status --endpoints \S+', f'{arguments} --endpoints https://{ADDRESSES[node]}:8080', status.line)
 
     for name in ADDRESSES:
-        start_node(name, start_in_clone)
+        start_node(name, start_in_clone, ready='paxos init')
+    terminal.run(Command(init.line, answer='founded'))
     terminal.until(lambda: all(terminal.succeeds(cli('health', name)) for name in ADDRESSES), 'all nodes serve')
     terminal.run(status)
     terminal.run(Command(cli('set lamp on', 'a'), answer='1'))
@@ -58,7 +59,7 @@ def follow(account: Account, terminal: Terminal) -> None:
     terminal.run(Command(cli('get lamp', 'b'), answer='on'))
     terminal.run(Command(cli('set lamp off', 'c'), answer='2'))
     terminal.run(Command('cp hocon/node-a.conf .'))
-    start_node('a', start)
+    start_node('a', start, ready='node a of cluster')
     terminal.until(lambda: terminal.succeeds(cli('health', 'a')), 'node a serves again')
     terminal.run(Command(cli('get lamp', 'a'), answer='off'))
     terminal.run(Command(cli('wait color', 'a'), answer='blue'))

@@ -38,6 +38,22 @@ public sealed class StartSpec : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("127.0.0.1", null, null)]
+    [InlineData("localhost", null, null)]
+    [InlineData("127.0.0.1", false, true)]
+    public async Task A_host_that_waits_until_ready_starts_on_loopback_or_with_an_order(string address, bool? bootstrap, bool? init)
+    {
+        var members = new Dictionary<string, string> { ["a"] = $"{address}:{ports[0]}" };
+        using var host = Build(
+            options => (options.Members, options.Bootstrap, options.Init) = (members, bootstrap, init),
+            akka => akka.AddHocon("paxos.found-after = 1ms", HoconAddMode.Prepend));
+
+        await host.StartAsync(Ct);
+
+        Assert.Null(await SwitchOnAsync(host));
+    }
+
     [Fact]
     public async Task A_single_node_is_also_an_Akka_cluster_of_its_own()
     {

@@ -226,7 +226,7 @@ public sealed class NodeFileTests : IDisposable
         Assert.Equal("abc", string.Concat(nodes.Select(node => node.Settings.Node)));
         Assert.All(nodes, node => Assert.Equal(nodes[0].Settings.Cluster, node.Settings.Cluster));
         Assert.All(nodes, node => Assert.Equal(nodes[0].Settings.Members.Values, node.Settings.Members.Values));
-        Assert.All(nodes, node => Assert.True(node.Settings.Bootstrap));
+        Assert.All(nodes, node => Assert.False(node.Settings.Bootstrap || node.Settings.Init));
         Assert.All(nodes, node => Assert.Equal(node.Settings.Self.Address, node.Remoting.ToString()));
         Assert.Equal(3, nodes.Select(node => node.Settings.HttpAddress).Distinct().Count());
         Assert.All(nodes, node => Assert.Equal($"https://{node.Http}", node.Settings.HttpAddress));

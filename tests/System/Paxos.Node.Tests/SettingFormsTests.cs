@@ -83,7 +83,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Number, "sqlite-journal.", "replay-rows delete-rows"),
         (Number, "segment-journal.", "replay-rows"),
         (Number, "zookeeper.", "max-connections max-connections-per-address max-sessions max-watches-per-connection group-commit.min-writes"),
-        (On, "", "bootstrap join http-users tls.accept-both tls.keep-addresses"),
+        (On, "", "init bootstrap join http-users tls.accept-both tls.keep-addresses"),
         (On, "zookeeper.", "enforce.auth.enabled enforce-quota read-only-mode reconfig exists-needs-read"),
         (Off, "", "quarantine.bypass leases tls.check-node-ids election.spread-leaders zookeeper.require-certificate"),
         (On, "", "quarantine.exit auto-join healing.enabled client.refuse-other-clusters"),

@@ -8,11 +8,11 @@ public sealed class AutoJoinTests
     public void Each_founder_must_have_looked_for_a_cluster()
     {
         var nodes = Founders(10);
-        nodes[2].Formation.Search!.HasAskedEveryone = false;
+        nodes[2].Formation.HasAskedEveryone = false;
         Talk(nodes);
         Assert.All(nodes, node => Assert.Equal(FormationState.Forming, node.Formation.State));
 
-        nodes[2].Formation.Search!.HasAskedEveryone = true;
+        nodes[2].Formation.HasAskedEveryone = true;
         Talk(nodes);
         Assert.All(nodes, node => Assert.Equal(FormationState.Open, node.Formation.State));
     }

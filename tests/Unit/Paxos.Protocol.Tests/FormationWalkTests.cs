@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Paxos.Protocol.Tests;
 
-/// <summary>Random interleavings of Hellos (lost, late, repeated), writes, crashes and wiped data directories.</summary>
+/// <summary>Random interleavings of orders, Hellos (lost, late, repeated), writes, crashes and wiped data directories.</summary>
 public sealed class FormationWalkTests
 {
     private const int Walks = 4000;
@@ -34,6 +34,25 @@ public sealed class FormationWalkTests
             walk.TalkItOver();
             Assert.True(walk.Violation is null && (walk.AllAreOpen || walk.Marks.Contains("wipe")), $"seed {seed}");
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_directories_that_an_order_has_named_open_a_genesis(bool searches)
+    {
+        HashSet<string> seen = [];
+        for (var seed = 0; seed < Walks / 8; seed++)
+        {
+            var walk = (searches ? new Walk(seed, forgets: false).WithAutoJoin() : new Walk(seed, forgets: false)).WithOrders();
+            Assert.True(walk.Run(Steps) is null, walk.Violation);
+            walk.TalkItOver();
+            Assert.True(walk.Violation is null, walk.Violation);
+            seen.UnionWith(walk.Marks);
+            if (!walk.Marks.Contains("wipe"))
+                Assert.True(walk.OpensAfterOneMoreOrder(), $"seed {seed}");
+        }
+        Assert.Empty(Walk.OrderMarks.Except(seen));
     }
 
     [Fact]
@@ -75,6 +94,12 @@ public sealed class FormationWalkTests
             "different beginnings", "all replaced, and opened again",
         ];
 
+        public static readonly string[] OrderMarks =
+        [
+            "opened", "order repeated", "order lost in a crash", "order to a wiped node of a living cluster", "order arrived after a wipe",
+            "all replaced, and opened again",
+        ];
+
         private readonly Random random;
         private readonly int seed;
         private readonly bool forgets;
@@ -86,6 +111,9 @@ public sealed class FormationWalkTests
         private readonly int lateOneIn;
         private int incarnations = 3;
         private int wipes;
+
+        // The orders that were taken. Null: all nodes have a standing order.
+        private List<Configuration>? orders;
 
         public Walk(int seed, bool forgets, int? wipes = null)
         {
@@ -115,6 +143,24 @@ public sealed class FormationWalkTests
                 node.Crash();
             }
             return this;
+        }
+
+        public Walk WithOrders()
+        {
+            orders = [];
+            foreach (var node in nodes)
+            {
+                node.NeedsOrder = true;
+                node.Crash();
+            }
+            return this;
+        }
+
+        public bool OpensAfterOneMoreOrder()
+        {
+            Order(nodes[random.Next(nodes.Length)]);
+            TalkItOver();
+            return Violation is null && AllAreOpen;
         }
 
         public string? Run(int steps)
@@ -155,6 +201,9 @@ public sealed class FormationWalkTests
                 case < 4:
                     Round();
                     break;
+                case < 7 when orders is not null:
+                    Order(node);
+                    break;
                 case < 35:
                     var to = nodes[random.Next(nodes.Length)];
                     if (to != node && node.HelloTo(to) is { } hello)
@@ -181,6 +230,18 @@ public sealed class FormationWalkTests
             }
         }
 
+        private void Order(FormingNode node)
+        {
+            if (node.Formation.Genesis is null && nodes.Any(other => other.Formation.State == FormationState.Open))
+                Mark("order to a wiped node of a living cluster");
+            if (!node.Order())
+                return;
+            var order = node.HelloTo(node)!.Order!;
+            if (orders!.Contains(order))
+                Mark("order repeated");
+            orders.Add(order);
+        }
+
         private FormingNode[] Some(FormingNode node) => random.Next(4) == 0 ? nodes : [node];
 
         private void Deliver()
@@ -189,6 +250,8 @@ public sealed class FormationWalkTests
             var (from, to, hello) = said[late ? random.Next(said.Count) : random.Next(Math.Max(0, said.Count - 6), said.Count)];
             if (late)
                 Mark("late Hello");
+            if (hello.Order?.Names(to.Identity.Member) == false && to.Formation.Genesis is null)
+                Mark("order arrived after a wipe");
             to.Hear(from, hello);
             if (to.Formation.Reason is { } reason)
                 Mark(reason.Contains("different beginnings") ? "different beginnings" : "another incarnation");
@@ -200,6 +263,8 @@ public sealed class FormationWalkTests
             if (keeps && node.IsWriting)
                 Mark("crash kept the write");
             Mark("crash");
+            if (node.HelloTo(node)?.Order is not null && nodes.All(other => other.Formation.Genesis is null))
+                Mark("order lost in a crash");
             if (forgets && node.Journal.Count > 1)
                 node.Forget(kept: 1);
             else
@@ -222,6 +287,8 @@ public sealed class FormationWalkTests
                     }
                     Mark("all replaced, and opened again");
                 }
+                if (orders?.Exists(order => order.Voters.SequenceEqual(node.Formation.Genesis!.Voters)) == false)
+                    Violation = string.Create(CultureInfo.InvariantCulture, $"seed {seed}: node {node.Id} opened without an order");
                 opened.Add(node.Formation.Genesis!);
                 Mark("opened");
             }

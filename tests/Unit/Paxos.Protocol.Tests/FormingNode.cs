@@ -34,6 +34,9 @@ internal sealed class FormingNode
     /// <summary>True: the node uses auto-join from its next start on.</summary>
     public bool Searches { get; set; }
 
+    /// <summary>True: the node has no standing order from its next start on.</summary>
+    public bool NeedsOrder { get; set; }
+
     public Identity Identity { get; private set; } = null!;
 
     public Formation Formation { get; private set; }
@@ -54,6 +57,13 @@ internal sealed class FormingNode
         var complaint = Formation.On(from, hello, Number);
         Continue();
         return complaint;
+    }
+
+    public bool Order()
+    {
+        var isTaken = Formation.TakeOrder(_ => true);
+        Continue();
+        return isTaken;
     }
 
     public void Written(bool markFormed = true)
@@ -105,7 +115,9 @@ internal sealed class FormingNode
         Formation = new Formation(Identity, isFormed, voters.Select(Node), learners.Select(Node), rule, joins, ++process, Number)
         {
             Rules = Rules,
-            Search = Searches ? new ClusterSearch(Identity.Member) { HasAskedEveryone = true } : null,
+            Search = Searches ? new ClusterSearch(Identity.Member) : null,
+            HasAskedEveryone = true,
+            HasStandingOrder = !NeedsOrder,
         };
         foreach (var @event in journal)
             Formation.Recover(@event);

@@ -20,6 +20,7 @@ internal sealed class FormationActor : JournaledActor
     private readonly Formation formation;
     private readonly PeerKnowledge peers;
     private readonly OwnAddressCheck ownAddress;
+    private readonly FoundingOrders orders;
     private readonly FormationReport report;
     private readonly FormationAnnouncer announcer;
     private readonly FormationFiles files;
@@ -54,7 +55,8 @@ internal sealed class FormationActor : JournaledActor
         peers = new PeerKnowledge(node, directory, formation);
         ownAddress = new OwnAddressCheck(
             node.Settings.AutoJoin && node.Remote is not null ? AddressQuery.Of(Context.System) : null, node.Settings.SilentAfter);
-        report = new FormationReport(node, formation, peers.Search, peers.Senders, ownAddress, peers.Incumbents);
+        orders = new FoundingOrders(node, formation, peers.Senders);
+        report = new FormationReport(node, formation, peers.Search, peers.Senders, ownAddress, peers.Incumbents, orders);
         announcer = new FormationAnnouncer(node, formation, ownAddress, report, Context.Parent, Log);
         files = new FormationFiles(node, directory, formation, JournalName, Log);
         facts = new HeartbeatFacts(node, directory, formation, peers.Addresses, Context.Parent);
@@ -128,6 +130,10 @@ internal sealed class FormationActor : JournaledActor
             case Discovered found:
                 peers.Search.OnDiscovered(found);
                 break;
+            case FoundCall call:
+                orders.Add(call);
+                GoOn();
+                break;
             case GroupsMoved moved:
                 formation.Adopt(moved.Configurations);
                 GoOn();
@@ -168,6 +174,7 @@ internal sealed class FormationActor : JournaledActor
             report.PublishStandby();
         files.MarkProgress(isBorn);
         peers.Search.Inform(formation);
+        orders.Inform();
         if (formation.Next() is { } @event)
         {
             if (@event is GenesisAgreed agreed)
@@ -176,6 +183,7 @@ internal sealed class FormationActor : JournaledActor
         }
         announcer.TellMembership();
         announcer.TellState();
+        orders.Answer(report);
     }
 
     private sealed record Beat : INoSerializationVerificationNeeded

@@ -8,7 +8,13 @@ namespace Paxos.Actors.Members;
 
 /// <summary>Tells the operator what the <see cref="Formation"/> of this node waits for, and what to do.</summary>
 internal sealed class FormationReport(
-    NodeContext node, Formation formation, PeerSearch search, RecentSenders senders, OwnAddressCheck ownAddress, Incumbents incumbents)
+    NodeContext node,
+    Formation formation,
+    PeerSearch search,
+    RecentSenders senders,
+    OwnAddressCheck ownAddress,
+    Incumbents incumbents,
+    FoundingOrders orders)
 {
     // Most problems of a start end by themselves within this many heartbeats.
     private const int BeatsUntilLogged = 10;
@@ -55,9 +61,17 @@ internal sealed class FormationReport(
     }
 
     /// <summary>Returns why a node that is forming takes no part yet.</summary>
-    public string WhyForming() =>
+    public string WhyForming() => orders.IsOrderMissing && formation is { Genesis: null, WaitsToBeAdded: false }
+        ? $"{WhyNotFounded()} The data directory {Path.GetFullPath(node.Settings.DataDirectory)} is empty, and nobody has "
+            + "ordered a new cluster. If the cluster has existed before, start its nodes with their old data directories. If it is new, "
+            + "run 'paxos init' once, or pass --init (paxos.init = on, or the option Init of an app) to one start of one founder."
+        : WhyNotFounded();
+
+    /// <summary>Returns what a node that is forming waits for, apart from an order.</summary>
+    public string WhyNotFounded() =>
         formation is { Genesis: null, Search: { } clusters } ? WhySearching(clusters)
         : formation.WaitsToBeAdded ? WaitingToBeAdded()
+        : formation is { Genesis: null, HasStandingOrder: false, HasHeardAllFounders: true } ? WaitingForFounders()
         : WaitingForOthers();
 
     private string WhySearching(ClusterSearch clusters)
@@ -74,15 +88,25 @@ internal sealed class FormationReport(
         if (clusters.WithOtherGenesis.Count > 0)
         {
             return $"Node {clusters.WithOtherGenesis.First()} began to found the cluster without this data directory. Start all founders, with the same list "
-                + "of founders. If none of them was ever ready, stop all nodes, move their data directories aside, and start them again.";
+                + "of founders. If none of them was ever ready, stop all nodes, move their data directories aside, start them again, "
+                + "and run 'paxos init'.";
         }
-        return Describe(node.Settings.Members.Keys.Where(founder => senders.All.All(sender => sender.Member.Id != founder))) is { Length: > 0 } missing
+        return SilentFounders() is { Length: > 0 } missing
             ? $"No member answers, and a new cluster needs every founder. Waiting for {missing}.{Discovered()} If the cluster has existed "
                 + "before, start its other nodes with their data directories, and do not empty them."
-            : search.Doubt ?? "All founders answer. They found the cluster when each of them has looked for an existing one (paxos.found-after).";
+            : AllAnswer();
     }
 
-    private string WhyNoFounder() =>
+    private string WaitingForFounders() => SilentFounders() is { Length: > 0 } missing ? $"Waiting for {missing}." : AllAnswer();
+
+    private string SilentFounders() =>
+        Describe(node.Settings.Members.Keys.Where(founder => senders.All.All(sender => sender.Member.Id != founder)));
+
+    private string AllAnswer() => search.Doubt ?? (orders.IsOrderMissing && formation.HasAskedEveryone
+        ? "All founders answer."
+        : "All founders answer. Each of them first looks for an existing cluster (paxos.found-after).");
+
+    public string WhyNoFounder() =>
         !node.Settings.Members.ContainsKey(node.Self.Id) ? $"its id {node.Self.Id} is not among the founders {string.Join(", ", node.Settings.Members.Keys)}"
         : node.Settings.Join ? "paxos.join is on"
         : "it has seen that cluster before";

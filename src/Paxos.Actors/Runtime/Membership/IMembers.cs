@@ -14,6 +14,16 @@ namespace Paxos.Actors.Members;
 /// </remarks>
 public interface IMembers
 {
+    /// <summary>
+    /// Orders the empty founders to found a new cluster, and waits for it for up to <c>paxos.found-after</c> longer than other calls. One
+    /// call on one founder is enough. Do not call it at each start, because it would found an empty cluster if all volumes are missing.
+    /// </summary>
+    /// <returns>False if the cluster exists already. Nothing was changed then.</returns>
+    /// <exception cref="MembershipRefusedException">Not all founders answer. The order has ended.</exception>
+    /// <exception cref="NotAppliedException">This node is no founder, or takes no part.</exception>
+    /// <exception cref="OutcomeUnknownException">The founders may still form the cluster. You can repeat the call.</exception>
+    Task<bool> FoundAsync(CancellationToken ct = default);
+
     /// <summary>Adds a node that was started with <c>paxos.join</c>. The node becomes a voter when it has caught up.</summary>
     /// <remarks>If this node has not heard the new node yet, the call waits for it for up to 3 s.</remarks>
     /// <param name="address">The remoting address that the node gives itself, as HOST:PORT. Null: the address is not checked.</param>

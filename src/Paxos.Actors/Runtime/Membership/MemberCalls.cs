@@ -1,9 +1,11 @@
 using Akka.Actor;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Members;
 
@@ -15,6 +17,20 @@ internal sealed record PauseCall(bool IsPaused, TaskCompletionSource Done) : INo
 
 internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosSettings settings, StatusBoard board) : IMembers
 {
+    public async Task<bool> FoundAsync(CancellationToken ct = default)
+    {
+        ct.ThrowIfCancellationRequested();
+        NodeEnd.ThrowIfEnded(board.Ended);
+        // The formation of such a node may have stopped.
+        if (board.Refusal is (NotAppliedReason.NotMember, var why))
+            throw new NotAppliedException(NotAppliedReason.NotMember, why);
+        var within = TimerLimits.Clamp(TimerLimits.Clamp(settings.FoundAfter) + settings.OperationTimeout, TimerLimits.Delay / 2);
+        var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var call = new FoundCall(settings.Platform.NowMs + (long)within.TotalMilliseconds, done, ct);
+        await AskAsync(call, done.Task, ct, within).ConfigureAwait(false);
+        return await done.Task.ConfigureAwait(false);
+    }
+
     public Task<ConfigurationStatus> AddAsync(NodeId node, string? address = null, CancellationToken ct = default) =>
         ChangeAsync(new MemberChange.Add(Checked(node), Checked(address)), ct);
 
@@ -48,11 +64,11 @@ internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosS
         return await done.Task.ConfigureAwait(false);
     }
 
-    private async Task AskAsync(object call, Task done, CancellationToken ct)
+    private async Task AskAsync(object call, Task done, CancellationToken ct, TimeSpan? within = null)
     {
         NodeEnd.ThrowIfEnded(board.Ended);
         endpoint.Tell(call);
-        if (!await board.IsAnsweredAsync(done, settings.OperationTimeout * 2, ct).ConfigureAwait(false))
+        if (!await board.IsAnsweredAsync(done, (within ?? settings.OperationTimeout) * 2, ct).ConfigureAwait(false))
             throw NodeEnd.NoAnswer(changes: true, board.Ended);
         await done.ConfigureAwait(false);
     }

@@ -35,7 +35,7 @@ internal sealed class PeerSearch(NodeContext node, RecentSenders senders)
     }
 
     /// <summary>Tells the formation whether the search permits a new cluster.</summary>
-    public void Inform(Formation formation) => formation.Search?.HasAskedEveryone = formation.Genesis is null && HasAskedEveryone;
+    public void Inform(Formation formation) => formation.HasAskedEveryone = formation.Genesis is null && HasAskedEveryone;
 
     public void OnDiscovered(Discovered found)
     {

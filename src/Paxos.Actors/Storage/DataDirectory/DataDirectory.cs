@@ -310,8 +310,7 @@ internal sealed class DataDirectory : IDisposable
 
     private PaxosConfigurationException NoIdentity(NodeId node) => new(
         $"The data directory {path} holds no identity of node '{node}'. If this node ran before, start it with its old directory, because "
-        + "that holds what the node promised. If the node is new, start it with --bootstrap (paxos.bootstrap = on), or with --join "
-        + "(paxos.join = on) if the cluster exists already. --auto-join (paxos.auto-join = on) covers both cases.");
+        + "that holds what the node promised. If the node is new, start it with --join (paxos.join = on), because it is no founder.");
 
     private PaxosConfigurationException IdentityLost() => new(
         $"The data directory {path} holds a journal ({(File.Exists(JournalFile) ? JournalFile : SegmentDirectory)}) but no identity. Either the file {identityFile} was deleted, or the "

@@ -3,10 +3,19 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Paxos.Node.Client;
 
-/// <summary>Asks nodes to change the members or the leader. After an unknown outcome, no other node is asked.</summary>
+/// <summary>
+/// Asks nodes to found the cluster, or to change the members or the leader. After an unknown outcome, no other node is asked.
+/// </summary>
 internal sealed class MemberClient(NodeClient node)
 {
     private bool isUnknown;
+
+    public Task<Answer> InitAsync(Uri endpoint, CancellationToken ct) => SendAsync(
+        endpoint.At(MemberRoutes.Init),
+        content: null,
+        AdminJson.Http.InitDocument,
+        result => new Answer.Document<InitDocument>(result),
+        ct);
 
     public Task<Answer> ChangeAsync(Uri endpoint, MemberRequest request, CancellationToken ct) => SendAsync(
         endpoint.At(MemberRoutes.Members),
@@ -30,7 +39,7 @@ internal sealed class MemberClient(NodeClient node)
         ct);
 
     private async Task<Answer> SendAsync<T>(
-        Uri target, HttpContent content, JsonTypeInfo<T> type, Func<T, Answer> done, CancellationToken ct)
+        Uri target, HttpContent? content, JsonTypeInfo<T> type, Func<T, Answer> done, CancellationToken ct)
         where T : class
     {
         // If the first node has made the change, another node would refuse it.

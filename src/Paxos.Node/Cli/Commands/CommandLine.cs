@@ -83,6 +83,7 @@ internal static class CommandLine
     [
         UpCommand.Create(),
         NodeCommand.Create(),
+        InitCommand.Create(),
         CertificatesCommand.Create(),
         DecideCommand.Create(),
         WaitCommand.Create(),

@@ -24,9 +24,10 @@ internal static class NodeCommand
         var protocol = ProtocolOption.Create(". Use the same on all nodes [default: paxos]");
         var data = new Option<string>("--data") { Description = "Directory for the node's data", HelpName = "DIR" };
         var members = new Option<string>("--members") { Description = "All nodes, the same list on each node. With --join: nodes of the cluster to join", HelpName = "a=HOST:PORT,b=..." };
-        var bootstrap = new Option<bool>("--bootstrap") { Description = "If the data directory is empty, start as a new node of a new cluster" };
+        var init = new Option<bool>("--init") { Description = "Found a new cluster, like 'paxos init'. Use it for one start only" };
+        var bootstrap = new Option<bool>("--bootstrap") { Description = "Found a new cluster whenever all founders are empty. Only for data that may be lost" };
         var join = new Option<bool>("--join") { Description = "If the data directory is empty, start as a new node that waits for 'paxos members add' or 'replace'" };
-        var autoJoin = new Option<bool>("--auto-join") { Description = "If the data directory is empty, join the cluster if it exists, and otherwise found it with the others" };
+        var autoJoin = new Option<bool>("--auto-join") { Description = "If the data directory is empty, join the cluster if it exists, and otherwise wait for 'paxos init'" };
         var founders = new Option<string>("--founders") { Description = "Ids of the nodes that found the cluster. Use it with --discover, instead of --members", HelpName = "a,b,..." };
         var discover = new Option<string>("--discover") { Description = "DNS name with the addresses of all nodes, and their port", HelpName = "NAME:PORT" };
         var address = new Option<string>("--address") { Description = "Address at which the others reach a node that is not in --members [default: --bind, or the host name]", HelpName = "HOST:PORT" };
@@ -38,7 +39,7 @@ internal static class NodeCommand
         var tls = new TlsOptions();
         var command = new Command(Name, "Run one node of a cluster, until Ctrl-C")
         {
-            config, id, bind, http, zooKeeper, protocol, data, members, bootstrap, join, autoJoin, founders, discover, address, heal, voters, users, insecure, logFormat,
+            config, id, bind, http, zooKeeper, protocol, data, members, init, bootstrap, join, autoJoin, founders, discover, address, heal, voters, users, insecure, logFormat,
         };
         foreach (var option in tls.All)
             command.Add(option);
@@ -53,6 +54,7 @@ internal static class NodeCommand
                 Protocol = parsed.GetValue(protocol),
                 Data = parsed.GetValue(data),
                 Members = parsed.GetValue(members),
+                Init = parsed.GetValue(init),
                 Bootstrap = parsed.GetValue(bootstrap),
                 Join = parsed.GetValue(join),
                 Membership = new MembershipOptions(

@@ -18,6 +18,7 @@ namespace Paxos.Node.Commands;
 [JsonSerializable(typeof(LeaderDocument))]
 [JsonSerializable(typeof(HealingDocument))]
 [JsonSerializable(typeof(PauseDocument))]
+[JsonSerializable(typeof(InitDocument))]
 [JsonSerializable(typeof(ImportReport))]
 [JsonSerializable(typeof(TokenReport))]
 [JsonSerializable(typeof(CountReport))]

@@ -358,6 +358,8 @@ internal sealed class NodeConfiguration
             Set(hocon, "paxos.http-users", "on");
         if (options.Insecure)
             hocon.AppendLine($"paxos.insecure = [{string.Join(", ", OpenPort.Names)}]");
+        if (options.Init)
+            Set(hocon, "paxos.init", "on");
         if (options.Bootstrap)
             Set(hocon, "paxos.bootstrap", "on");
         if (options.Join)

@@ -21,6 +21,8 @@ internal sealed record NodeOptions
 
     public string? Members { get; init; }
 
+    public bool Init { get; init; }
+
     public bool Bootstrap { get; init; }
 
     public bool Join { get; init; }

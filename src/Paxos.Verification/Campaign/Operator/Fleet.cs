@@ -12,8 +12,10 @@ internal sealed class Fleet(World world, Site site)
     private const int Tasks = 3;
 
     /// <summary>The times are so short that ordinary faults also cause evictions.</summary>
+    /// <remarks>The standing order is the worst case for wiped nodes.</remarks>
     public const string Healing = """
         paxos.auto-join = on
+        paxos.bootstrap = on
         paxos.found-after = 2s
         paxos.healing { enabled = on, replace-after = 1s, evict-after = 3s, stable-after = 1s }
         paxos.insecure = [nodes]

@@ -245,7 +245,9 @@ internal sealed class Administrator(LogSimulation world)
         if (world.Find(id) is { IsLost: false } waiting)
             return waiting;
         world.Find(id)?.Retire();
-        var node = new SimulatedNode(new Member(id, new Incarnation(++incarnations)), Current, joins: true, random.Next(2) == 0, world);
+        // With auto-join, an empty node has the settings of a founder, so it takes orders.
+        var joins = world.Options is not { Heals: true, FoundsByOrder: true };
+        var node = new SimulatedNode(new Member(id, new Incarnation(++incarnations)), Current, joins, random.Next(2) == 0, world);
         Forgotten(node);
         world.Nodes.Add(node);
         node.Start();

@@ -85,7 +85,9 @@ internal sealed class SimulatedFormation
             Identity, journal.Count > 0, settings.Voters.Select(voter => voter.Id), settings.Learners.Select(learner => learner.Id), settings.Rule, joins, process, began)
         {
             Rules = LogRules.Newest,
-            Search = world.Options.Heals ? new ClusterSearch(node.Self) { HasAskedEveryone = true } : null,
+            Search = world.Options.Heals ? new ClusterSearch(node.Self) : null,
+            HasAskedEveryone = true,
+            HasStandingOrder = !world.Options.FoundsByOrder,
         };
         foreach (var @event in journal)
             formation.Recover(@event);
@@ -121,6 +123,8 @@ internal sealed class SimulatedFormation
 
     public void OnRound()
     {
+        if (formation is not null && world.Options.FoundsByOrder && world.Random.Next(4) == 0)
+            Order(formation);
         if (formation is null)
             return;
         foreach (var peer in formation.Peers.Union(strangers).ToList())
@@ -143,6 +147,25 @@ internal sealed class SimulatedFormation
         GoOn();
         if (hello.Heard is null && formation?.HelloTo(from.Id, node.Disk.Written) is { Heard: not null } answer)
             world.Say(node, from.Id, answer);
+    }
+
+    private void Order(Formation its)
+    {
+        world.Marks.Hit(its.Genesis is null && world.Nodes.Exists(other => other.Membership.IsOpen), FoundingMarks.ToWiped);
+        var wasOrdered = its.IsOrdered;
+        if (!its.TakeOrder(_ => true))
+            return;
+        world.Trace($"{node.Id} is ordered to found the cluster");
+        world.Marks.Hit(wasOrdered, FoundingMarks.Repeated);
+        // A crash of the storm would rarely hit this moment.
+        if (world.Random.Next(3) == 0 && !world.IsCalm)
+        {
+            world.Marks.Hit(!wasOrdered, FoundingMarks.Lost);
+            node.Crash();
+            world.Schedule.In(world.Random.Next(100_000), node.Start);
+            return;
+        }
+        GoOn();
     }
 
     private void GoOn()

@@ -115,8 +115,8 @@ public sealed class HealingSpec
     });
 
     [Theory]
-    [InlineData("", "move all their data directories aside and start them again with --bootstrap")]
-    [InlineData(Heals, "move their data directories aside, and start them again")]
+    [InlineData("", "move all their data directories aside, start them again and run 'paxos init'")]
+    [InlineData(Heals, "move their data directories aside, start them again, and run 'paxos init'")]
     public Task Founders_that_were_never_ready_can_begin_again(string mode, string advice) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(mode);

@@ -59,7 +59,7 @@ public sealed class DataDirectoryTests : IDisposable
     [Fact]
     public void An_empty_directory_where_a_member_should_be_is_refused()
     {
-        Refused(() => Open(), data, "no identity", "node 'a'", "old directory", "--bootstrap");
+        Refused(() => Open(), data, "no identity", "node 'a'", "old directory", "--join");
         Assert.False(Directory.Exists(data));
         Directory.CreateDirectory(data);
         Refused(() => Open(), data, "no identity");

@@ -219,7 +219,7 @@ public sealed class RemoteSpec
     [InlineData("paxos.journal-plugin = nowhere", "paxos.journal-plugin")]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 32000b", "akka.remote.dot-netty.tcp.maximum-frame-size")]
     [InlineData("akka.actor.provider = local", "akka.actor.provider")]
-    [InlineData("paxos.bootstrap = off", "paxos.bootstrap")]
+    [InlineData("paxos.bootstrap = sometimes", "paxos.bootstrap")]
     public async Task A_wrong_setting_is_named(string setting, string named)
     {
         using var directory = new TemporaryDirectory();

@@ -86,6 +86,7 @@ internal static class CancelableCalls
             ((IReplicatedMachine<int, int>)app.Machine).QueryAsync((OpenSessions machine) => machine.Count, ct: ct)),
         new("PaxosExtension.BackupAsync", (app, ct) => app.Node.BackupAsync(Stream.Null, ct)),
         // These changes leave the voters as they are.
+        new("IMembers.FoundAsync", (app, ct) => app.Node.Members.FoundAsync(ct)) { IsLocal = true },
         new("IMembers.AddAsync", (app, ct) => app.Node.Members.AddAsync(new NodeId("b"), ct: ct)),
         new("IMembers.PromoteAsync", (app, ct) => app.Node.Members.PromoteAsync(Stranger, ct)),
         new("IMembers.RemoveAsync", (app, ct) => app.Node.Members.RemoveAsync(Stranger, ct)),

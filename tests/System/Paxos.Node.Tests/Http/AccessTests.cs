@@ -57,6 +57,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
         (ActivityRoute.Path, "GET", "/v1/activity", "reader writer lead reader-of-all root"),
         (ScenarioRoutes.All, "GET", "/v1/scenarios", "reader writer lead reader-of-all root"),
         (ScenarioRoutes.Prefix, "GET", "/v1/scenarios/1", "reader writer lead reader-of-all root"),
+        (MemberRoutes.Init, "POST", "/v1/init", "root"),
         (MemberRoutes.Members, "POST", "/v1/members", "root"),
         (MemberRoutes.Leader, "POST", "/v1/leader", "root"),
         (MemberRoutes.Healing, "POST", "/v1/healing", "root"),

@@ -94,6 +94,21 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Init_succeeds_for_a_new_and_for_an_existing_cluster_and_fails_if_a_founder_is_missing()
+    {
+        Assert.Equal((0, "founded"), await InitAsync());
+        Assert.Equal((0, "the cluster exists already"), await InitAsync());
+        members.Mistake = new MembershipRefusedException("Waiting for c.");
+        Assert.Equal((ExitCode.Refused, "paxos init: Waiting for c."), await InitAsync());
+
+        async Task<(int, string)> InitAsync()
+        {
+            var run = await CommandLineRun.Of("init", "--endpoints", server.Url);
+            return (run.ExitCode, (run.Output + run.Error).Trim());
+        }
+    }
+
+    [Fact]
     public async Task Healing_is_paused_and_resumed_and_a_request_must_say_which()
     {
         using var vague = await PostAsync(MemberRoutes.Healing, "{}");
@@ -174,6 +189,12 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
         public List<string> Asked { get; } = [];
 
         public Exception? Mistake { get; set; }
+
+        public async Task<bool> FoundAsync(CancellationToken ct)
+        {
+            await AnswerAsync("found");
+            return Asked.Count == 1;
+        }
 
         public Task<ConfigurationStatus> AddAsync(NodeId node, string? address, CancellationToken ct) => AnswerAsync($"add {node} {address}");
 

@@ -156,6 +156,7 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
         decisions.State = NodeState.Forming;
         await ExpectAsync(503, "GET", "/health/ready");
         await ExpectAsync(200, "POST", "/v1/members", body: """{"action":"add","id":"d"}""");
+        await ExpectAsync(200, "POST", "/v1/init");
         await ExpectAsync(200, "POST", "/v1/healing", body: """{"paused":false}""");
         await ExpectAsync(200, "POST", "/v1/leader", body: """{"id":"a"}""");
         await ExpectAsync(204, "PUT", "/v1/users/{name}", "ann", """{"read":["a"]}""");

@@ -63,7 +63,7 @@ public sealed class DeploymentTests(ITestOutputHelper output)
         await copies.ReadyAsync("b");
 
         await copies.KillAsync("c");
-        copies.Start("c", "--Paxos:DataDirectory=c2", "--Paxos:Bootstrap=false", "--Paxos:Join=true");
+        copies.Start("c", "--Paxos:DataDirectory=c2", "--Paxos:Join=true");
         await copies.UntilAsync(async () => (await copies.PaxosAsync("status")).Contains("Waiting to be made a member"));
         await copies.PaxosAsync("members replace c");
         await copies.ReadyAsync("c");
@@ -81,7 +81,8 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     private static async Task AssertClosedAsync(OrderCopies copies)
     {
         Assert.Contains("policy 'operators'", await copies.PaxosAsync("members remove c", exitCode: 1, token: "wrong"));
-        foreach (var route in (string[])["v1/status", "v1/backup", "v1/members", "v1/leader", "v1/healing", "health/ready", "V1/Backup/"])
+        string[] routes = ["v1/status", "v1/backup", "v1/init", "v1/members", "v1/leader", "v1/healing", "health/ready", "V1/Backup/"];
+        foreach (var route in routes)
         {
             using var anonymous = await copies.Http.GetAsync($"{copies.Url("a")}/paxos/{route}");
             Assert.Equal(HttpStatusCode.Unauthorized, anonymous.StatusCode);
