@@ -14,7 +14,7 @@ internal static class CourseText
         {
             text.Append(CultureInfo.InvariantCulture, $"{step.Number,2}  {step.Step.Text}\n");
             foreach (var turn in step.Turns)
-                text.Append("    ").Append(Line(turn)).Append('\n');
+                text.Append("    ").Append(Line(step.Step, turn)).Append('\n');
         }
         text.Append("end\n");
         foreach (var line in end)
@@ -24,7 +24,7 @@ internal static class CourseText
         return text.ToString();
     }
 
-    private static string Line(Turn turn)
+    private static string Line(Step step, Turn turn)
     {
         var outcomes = Outcomes(turn.Outcomes);
         return turn.Cause switch
@@ -32,6 +32,7 @@ internal static class CourseText
             Cause.Received c when outcomes.Length == 0 && c.Changed => $"{Who(c)}: note {c.Packet.Message} from {c.Packet.From}",
             Cause.Received c when outcomes.Length == 0 => $"{Who(c)}: {c.Packet.Message} from {c.Packet.From} changes nothing",
             Cause.Received c => $"{Who(c)}: {outcomes}",
+            Cause.Began c when turn.Outcomes.Count == 0 && step.Command is FoundingCommand => $"{c.Place.Node}: {c.What}",
             Cause.Began c => $"{c.Place.Node}: {(outcomes.Length == 0 ? "wait" : outcomes)}",
             Cause.Retried c => $"{c.Place.Node}: {outcomes}",
             Cause.Synced c => $"{c.Place}: {outcomes}",

@@ -37,6 +37,9 @@ public sealed class Scenario
     // Null if the scenario is about one decision.
     internal LogSetup? Log { get; init; }
 
+    /// <summary>True if the nodes are empty founders, and have neither a decision nor a log.</summary>
+    internal bool IsFounding { get; init; }
+
     /// <summary>All nodes, the members first.</summary>
     public IReadOnlyList<NodeId> Nodes => [.. Configuration.Everyone, .. Log?.Outside ?? []];
 
@@ -78,7 +81,10 @@ public sealed class Scenario
     /// <exception cref="ScenarioException">The run needs more than the limits allow.</exception>
     internal ScenarioRun Observe(RunLimits limits, Action<Moment> watch) => CreateRunner(limits).Run(isStrict: false, watch);
 
-    private ScenarioRunner CreateRunner(RunLimits limits) => Log is null ? new DecreeRunner(this, limits) : new LogRunner(this, Log, limits);
+    private ScenarioRunner CreateRunner(RunLimits limits) =>
+        IsFounding ? new FoundingRunner(this, new Network(limits))
+        : Log is null ? new DecreeRunner(this, limits)
+        : new LogRunner(this, Log, limits);
 
     public string WithCourse(string course) => $"{Source}{Separator}\n{course}";
 }

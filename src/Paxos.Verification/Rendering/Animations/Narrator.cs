@@ -16,6 +16,7 @@ internal abstract class Narrator
 {
     public static Narrator For(Scenario scenario) => scenario.Protocol switch
     {
+        null when scenario.IsFounding => new FoundingNarrator(),
         null => new DecreeNarrator(scenario.Configuration),
         "raft" => new RaftNarrator(),
         _ => new MultiPaxosNarrator(),

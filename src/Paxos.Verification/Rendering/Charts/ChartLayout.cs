@@ -61,7 +61,7 @@ internal sealed class ChartLayout
     ];
 
     private static Lane LaneFor(Scenario scenario, NodeId node) => scenario.Configuration.IndexOfVoter(node) >= 0
-        ? new Lane(node, scenario.Log is null ? "acceptor" : "voter", Votes: true)
+        ? new Lane(node, scenario is { Log: null, IsFounding: false } ? "acceptor" : "voter", Votes: true)
         : new Lane(node, scenario.Configuration.Everyone.Contains(node) ? "learner" : "outside", Votes: false);
 
     private static string[] Meaning(string meaning, bool occurs) => occurs ? [meaning] : [];

@@ -42,6 +42,7 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
             Introduction = [.. introduction.Skip(1).SkipWhile(comment => comment.Length == 0)],
             Configuration = configuration,
             Log = log,
+            IsFounding = language is FoundingLanguage,
             Steps = steps,
             Expected = expected,
         };
@@ -70,11 +71,11 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
             return;
         var words = text.Split(' ', 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         var rest = words.Length > 1 ? words[1] : "";
-        if (words[0] is "nodes" or "log")
+        if (words[0] is "nodes" or "log" or "founders")
         {
             if (configuration is not null)
                 throw Problem("an earlier line already names the nodes");
-            ParseNodes(Vocabulary.Words(rest), isLog: words[0] == "log");
+            ParseNodes(Vocabulary.Words(rest), isLog: words[0] == "log", isFounding: words[0] == "founders");
             head = text;
             return;
         }
@@ -84,7 +85,7 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
         comments.Clear();
     }
 
-    private void ParseNodes(string[] words, bool isLog)
+    private void ParseNodes(string[] words, bool isLog, bool isFounding)
     {
         var names = isLog ? words.Where(word => !word.Contains('=', StringComparison.Ordinal)).ToArray() : words;
         var outside = isLog ? TakeAfter("outside", ref names) : [];
@@ -105,6 +106,13 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
         NodeId[] nodes = [.. configuration.Everyone, .. outside.Select(name => new NodeId(name))];
         if (nodes.Distinct().Count() != nodes.Length)
             throw Problem("a node is named twice. It is either a member or outside");
+        if (isFounding)
+        {
+            if (protocol is not null)
+                throw Problem("the founding needs no protocol for a log, so the scenario has only one course");
+            language = new FoundingLanguage(new Vocabulary(configuration, nodes, [nameof(Hello)], [Role.Acceptor], Role.Acceptor, Problem));
+            return;
+        }
         if (!isLog)
         {
             if (protocol is not null)
