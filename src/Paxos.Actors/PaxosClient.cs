@@ -27,10 +27,9 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 
     internal PaxosClient(ExtendedActorSystem system)
     {
-        var defaults = PaxosSettings.Defaults();
-        SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
+        SettingWarnings.Log(system, SettingCheck.Run(system));
         ListenGuard.ThrowIfRefused(system);
-        DefaultsOnce.Inject(system, defaults);
+        DefaultsOnce.Inject(system, PaxosSettings.Defaults());
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         Calls = new ClientCalls(system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock);
         warnings = new ValueWarnings(Logging.GetLogger(system, typeof(PaxosClient)));

@@ -58,10 +58,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         System = system;
         Logger = Logging.GetLogger(system, typeof(PaxosExtension));
         Ports = PortCounts.Of(system);
-        var defaults = DefaultConfig();
-        SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
+        SettingWarnings.Log(system, SettingCheck.Run(system));
         ListenGuard.ThrowIfRefused(system);
-        DefaultsOnce.Inject(system, defaults);
+        DefaultsOnce.Inject(system, DefaultConfig());
         Settings = NodeSetup.ReadSettings(system);
         SettingWarnings.Log(system, Settings.Warnings);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);

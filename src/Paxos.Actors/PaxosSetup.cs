@@ -33,6 +33,7 @@ public sealed class PaxosSetup : Setup
         Clock = other.Clock;
         Machines = other.Machines;
         Listeners = other.Listeners;
+        ZooKeeperDefaults = other.ZooKeeperDefaults;
         Users = other.Users;
         Succession = other.Succession;
         InheritedId = other.InheritedId;
@@ -53,6 +54,9 @@ public sealed class PaxosSetup : Setup
     /// <summary>Null: all apps that are not members may do everything.</summary>
     internal UserDirectory? Users { get; private init; }
 
+    /// <summary>All settings of the ZooKeeper server, which another package has. Null: the node has no such server.</summary>
+    internal Akka.Configuration.Config? ZooKeeperDefaults { get; private init; }
+
     /// <inheritdoc cref="Roles.NodeContext.Succession"/>
     internal Succession Succession { get; init; }
 
@@ -63,6 +67,8 @@ public sealed class PaxosSetup : Setup
     internal ulong? RulesCap { get; private init; }
 
     internal PaxosSetup WithRulesCap(ulong rules) => new(this) { RulesCap = rules };
+
+    internal PaxosSetup WithZooKeeperDefaults(Akka.Configuration.Config defaults) => new(this) { ZooKeeperDefaults = defaults };
 
     public PaxosSetup WithTransport(ITransport transport) => new(this) { Transport = transport };
 

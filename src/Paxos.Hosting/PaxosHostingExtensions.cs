@@ -29,6 +29,8 @@ public static class PaxosHostingExtensions
     /// </summary>
     public static AkkaConfigurationBuilder WithPaxos(this AkkaConfigurationBuilder builder, PaxosOptions options)
     {
+        // An option would hide such a value, and with it that the parser has dropped other settings.
+        SettingCheck.RefuseMisreadSubstitution(builder.Configuration.Value);
         var database = options.DatabaseInUse(builder.Configuration.GetOrElse(Akka.Configuration.Config.Empty));
         builder.AddHocon(options.ToHocon(usesDatabase: database is not null), HoconAddMode.Prepend);
         if (database is not null)
@@ -49,6 +51,7 @@ public static class PaxosHostingExtensions
         if (options.Setup is { } setup)
             builder.AddSetup(setup);
         builder.WithGuard(NodeListenGuard.Check).WithDefaults();
+        StartChecks.Add(builder, SingleNodeCheck.Run);
         if (options.UseSleepingScheduler)
             builder.AddHocon(Hocon.Section("akka.scheduler", ("implementation", SleepingScheduler)), HoconAddMode.Prepend);
         builder.AddStartup((system, _) => SpeedAdvice.Log(system));
@@ -83,6 +86,7 @@ public static class PaxosHostingExtensions
     /// </summary>
     public static AkkaConfigurationBuilder WithPaxosClient(this AkkaConfigurationBuilder builder, PaxosClientOptions options)
     {
+        SettingCheck.RefuseMisreadSubstitution(builder.Configuration.Value);
         builder.AddHocon(options.ToHocon(), HoconAddMode.Prepend);
         builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("port", 0)), HoconAddMode.Append);
         TlsOptions.AddFiles(builder, options.Certificate, options.Authority);
@@ -114,7 +118,7 @@ public static class PaxosHostingExtensions
     /// </summary>
     /// <remarks>
     /// In a running cluster, deploy <c>WithPaxos</c> first. The app's own options win, and so does HOCON that it has added before or
-    /// prepends later. Settings that defeat the protection get a warning at the start.
+    /// prepends later. The app does not start with settings that let both sides of a partition, or two singletons, run.
     /// </remarks>
     /// <param name="quickTakeover">
     /// True: singletons and shards move after about 10 s instead of 45 s. This needs fencing tokens: each of their writes must carry
@@ -194,7 +198,7 @@ public static class PaxosHostingExtensions
     }
 
     // An actor system has one setup of each type, but may be a node and a client.
-    private static AkkaConfigurationBuilder WithGuard(this AkkaConfigurationBuilder builder, Action<ActorSystem> check)
+    internal static AkkaConfigurationBuilder WithGuard(this AkkaConfigurationBuilder builder, Action<ActorSystem> check)
     {
         var earlier = builder.Setups.OfType<ListenGuard>().SingleOrDefault();
         builder.Setups.RemoveWhere(setup => setup == earlier);

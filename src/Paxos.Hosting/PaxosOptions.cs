@@ -93,6 +93,7 @@ public sealed class PaxosOptions
     /// <summary>
     /// True, for development and tests: the app is a cluster of one, on a free port of 127.0.0.1. It ignores <see cref="Members"/> and all
     /// other ways to find nodes, uses no <see cref="Certificate"/>, and refuses the data directory of a larger cluster.
+    /// In the environment Production, the app does not start if its settings also name other nodes.
     /// </summary>
     public bool? SingleNode { get; set; }
 

@@ -1,13 +1,15 @@
 using System.Collections;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
+using Paxos.Remoting;
 
 namespace Paxos.Hosting;
 
 /// <summary>Binds options to a section of the app's configuration, and refuses what the binder of .NET would ignore or misread.</summary>
-internal static class StrictBinder
+internal static partial class StrictBinder
 {
     /// <exception cref="PaxosConfigurationException">The message names the key.</exception>
     public static T Bind<T>(IConfiguration section, Action<T>? configure)
@@ -60,12 +62,18 @@ internal static class StrictBinder
             throw Wrong(entry, "is a section, but needs a single value");
         if (entry.Value?.Trim() is not { Length: > 0 } text)
             return;
-        // .NET reads a bare number as days.
-        if (type == typeof(TimeSpan) && !text.Contains(':'))
-            throw Wrong(entry, $"is '{text}'. Write a duration as hours, minutes and seconds, such as 00:00:10");
+        if (type == typeof(TimeSpan) && !ClearDuration().IsMatch(text))
+        {
+            var example = SettingText.Duration(text) is { Ticks: > 0 } meant ? $"here {meant:c}" : "such as 00:00:10";
+            throw Wrong(entry, $"is '{text}'. Write a duration as hh:mm:ss, or from 24 hours on as d.hh:mm:ss, {example}");
+        }
         if (type.IsEnum && !Enum.GetNames(type).Contains(text, StringComparer.OrdinalIgnoreCase))
             throw Wrong(entry, $"is '{text}'. Use {string.Join(" or ", Enum.GetNames(type))}");
     }
+
+    // .NET reads 30 and 30:00:00 as 30 days, and 00:30 as 30 minutes.
+    [GeneratedRegex(@"^([0-9]+\.[0-9]{2}|[01]?[0-9]|2[0-3])(:[0-5]?[0-9]){2}(\.[0-9]+)?$")]
+    private static partial Regex ClearDuration();
 
     private static PaxosConfigurationException Wrong(IConfigurationSection entry, string problem) =>
         new($"The configuration key '{entry.Path}' {problem}.");

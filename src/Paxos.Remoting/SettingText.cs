@@ -42,15 +42,15 @@ internal static class SettingText
         return factor > 1 || decimal.IsInteger(number) ? (long)(number * factor) : null;
     }
 
-    /// <summary>Parses <c>1.5s</c>, <c>10 sec</c>, <c>1m30s</c> or <c>00:00:05</c>. A number without a unit is milliseconds, as in HOCON.</summary>
+    /// <summary>Parses <c>1.5s</c>, <c>10 sec</c>, <c>1m30s</c> or <c>00:00:05</c>. Only 0 needs no unit.</summary>
     public static TimeSpan? Duration(string text)
     {
         var rest = Unquoted(text);
         // 05:00 could be five hours or five minutes.
         if (rest.Contains(':'))
             return rest.Split(':') is [var hours, var minutes, var seconds] ? Clock(hours, minutes, seconds) : null;
-        if (BareNumber(rest) is { } ms)
-            return FromTicks(ms * TimeSpan.TicksPerMillisecond);
+        if (BareNumber(rest) is { } bare)
+            return bare == 0 ? TimeSpan.Zero : null;
         var ticks = 0.0;
         do
         {
@@ -70,9 +70,13 @@ internal static class SettingText
     public static double? BareNumber(string text) =>
         double.TryParse(Unquoted(text), NumberStyles.Float | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out var number) ? number : null;
 
-    // .NET would read 24:00:00 as 24 days. Its own format puts the days before a dot.
-    private static TimeSpan? Clock(string hours, string minutes, string seconds) =>
-        Duration(hours.Split('.') is [var days, var rest] ? $"{days}d{rest}h{minutes}m{seconds}s" : $"{hours}h{minutes}m{seconds}s");
+    // .NET would read 24:00:00 as 24 days. Its own format puts the days before a dot, but 1.5:00:00 could also be 1.5 hours.
+    private static TimeSpan? Clock(string hours, string minutes, string seconds) => hours.Split('.') switch
+    {
+        [_] => Duration($"{hours}h{minutes}m{seconds}s"),
+        [var days, { Length: 2 } rest] => Duration($"{days}d{rest}h{minutes}m{seconds}s"),
+        _ => null,
+    };
 
     private static TimeSpan? FromTicks(double ticks) => Math.Abs(ticks) < long.MaxValue ? TimeSpan.FromTicks((long)Math.Round(ticks)) : null;
 

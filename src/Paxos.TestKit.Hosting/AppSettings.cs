@@ -17,6 +17,8 @@ internal static class AppSettings
     [
         "paxos.members", "paxos.founders", "paxos.address", "paxos.discovery", "paxos.auto-join", "paxos.join",
         "paxos.single-node", "paxos.temporary-data", "paxos.client.discovery", "paxos.client.token", "paxos.client.contacts",
+        // The kit's own key Paxos:System arrives here if the app adds its whole configuration as HOCON.
+        "paxos.system",
     ];
 
     /// <summary>Returns true if the app asks for Akka.Remote or Akka.Cluster itself. Paxos alone runs with a stand-in.</summary>

@@ -20,9 +20,9 @@ public static class ZooKeeperSetup
         chosen.Check();
         return setup
             .WithTree(chosen)
+            .WithZooKeeperDefaults(ZooKeeperOptions.DefaultConfig())
             .WithListener(async (paxos, ct) =>
             {
-                SettingWarnings.Log(paxos.System, SettingWarnings.OfZooKeeper(paxos.System.Settings.Config, ZooKeeperOptions.DefaultConfig()));
                 SettingWarnings.Log(paxos.System, FourLetterWords.WarningsOf(chosen.Words));
                 var listener = await ClientListener.StartAsync(paxos, chosen, ct).ConfigureAwait(false);
                 if (admin is not null)

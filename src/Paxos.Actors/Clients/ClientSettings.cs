@@ -100,6 +100,7 @@ internal sealed class ClientSettings
     /// <exception cref="PaxosConfigurationException">A setting is wrong.</exception>
     public static void Check(ActorSystem system)
     {
+        SettingCheck.Run(system);
         var config = system.Settings.Config.WithFallback(PaxosSettings.Defaults());
         _ = new ClientSettings(system, config.GetConfig(Path), config.GetConfig("paxos"));
     }

@@ -45,8 +45,11 @@ public sealed class PaxosSettings
             Node = new NodeId(read.Text("node") is "" ? "single" : read.Id("node"));
             Self = new MemberSettings(Node, remotingAddress ?? $"{SingleNode.Host}:0", NodeRoles.All);
             (Members, Bootstrap) = (ImmutableSortedDictionary<NodeId, MemberSettings>.Empty.Add(Node, Self), true);
-            warnings.Add("paxos.single-node is on, so this app is a cluster of its own, and shares nothing with its other copies. "
-                + "Use that only for development and tests.");
+            if (OtherNodes.SettingIn(paxos) is { } ignored)
+            {
+                warnings.Add($"paxos.single-node is on, so this app ignores {ignored}, and shares nothing with its other copies. "
+                    + "Use that only for development and tests.");
+            }
         }
         else
         {
@@ -139,7 +142,7 @@ public sealed class PaxosSettings
     // Each caller gets a Config of its own, because Akka refuses a Config as its own fallback.
     public static Config Defaults() => new(new HoconRoot(Reference.Value));
 
-    /// <summary>Values that are valid, but may not be what was meant. <see cref="SettingWarnings"/> finds more.</summary>
+    /// <summary>Values that are valid, but may not be what was meant. <see cref="SettingCheck"/> finds more.</summary>
     internal IReadOnlyList<string> Warnings => warnings;
 
     public string Cluster { get; }

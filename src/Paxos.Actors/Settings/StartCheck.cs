@@ -27,21 +27,13 @@ internal static class StartCheck
     public static void CheckCircuitBreaker(Config journal, string path)
     {
         const string CallTimeout = "circuit-breaker.call-timeout";
-        Read("circuit-breaker.reset-timeout");
-        if (Read(CallTimeout) is { } timeout && (timeout == TimeSpan.Zero || timeout > TimerLimits.Delay))
-            throw SettingReader.Wrong(path, CallTimeout, "must be longer than 0 and at most 49 days, or infinite");
-
-        TimeSpan? Read(string setting)
+        foreach (var setting in (string[])[CallTimeout, "circuit-breaker.reset-timeout", "recovery-event-timeout"])
         {
-            try
-            {
-                return journal.GetValue(setting)?.GetTimeSpan();
-            }
-            catch (Exception e) when (e is FormatException or OverflowException)
-            {
-                throw SettingReader.Wrong(path, setting, "is not a duration that Akka.NET accepts. Write it like 500ms or 5s");
-            }
+            if (journal.GetValue(setting) is { } value && DurationMistake.ForAkka($"{path}.{setting}", value) is { } mistake)
+                throw new PaxosConfigurationException(mistake);
         }
+        if (journal.GetValue(CallTimeout)?.GetTimeSpan() is { } timeout && (timeout == TimeSpan.Zero || timeout > TimerLimits.Delay))
+            throw SettingReader.Wrong(path, CallTimeout, "must be longer than 0 and at most 49 days, or infinite");
     }
 
     public static OpenPort? OpenPortOf(ActorSystem system, Config config) =>

@@ -177,7 +177,10 @@ public sealed record ZooKeeperOptions
     /// <exception cref="PaxosConfigurationException">A setting is wrong.</exception>
     public static ZooKeeperOptions? Read(Config config)
     {
-        var section = new SettingReader(config.WithFallback(DefaultConfig()).GetConfig("paxos.zookeeper"), "paxos.zookeeper");
+        var defaults = DefaultConfig();
+        // If the name of the address is misspelled, the node gets no server that would report it.
+        SettingCheck.Run(config, defaults);
+        var section = new SettingReader(config.WithFallback(defaults).GetConfig("paxos.zookeeper"), "paxos.zookeeper");
         var (address, secureAddress) = (section.Text("address"), section.Text("secure-address"));
         var options = new ZooKeeperOptions
         {

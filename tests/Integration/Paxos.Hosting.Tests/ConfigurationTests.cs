@@ -66,10 +66,24 @@ public sealed class ConfigurationTests
     [InlineData("Paxos:Founders=a,b", "needs a list")]
     [InlineData("Paxos:Members:a:Address=host:1", "'Paxos:Members:a' is a section")]
     [InlineData("Paxos:OperationTimeout=10", "00:00:10")]
+    [InlineData("Paxos:OperationTimeout=00:30", "'Paxos:OperationTimeout' is '00:30'")]
+    [InlineData("Paxos:OperationTimeout=1:00:00:00", "'Paxos:OperationTimeout' is '1:00:00:00'")]
+    [InlineData("Paxos:OperationTimeout=1.5:00:00", "'Paxos:OperationTimeout' is '1.5:00:00'")]
+    [InlineData("Paxos:OperationTimeout=00:00:90", "here 00:01:30")]
+    [InlineData("Paxos:OperationTimeout=30s", "here 00:00:30")]
+    [InlineData("Paxos:Healing:EvictAfter=24:00:00", "here 1.00:00:00")]
     [InlineData("Paxos:Journal=segment", "Use Sql or Segments")]
     [InlineData("Paxos:Bootstrap=maybe", "Paxos:Bootstrap")]
     public void A_mistake_is_reported_with_its_key(string entry, string says) =>
         Assert.Contains(says, Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxos(Section(entry))).Message);
+
+    [Theory]
+    [InlineData("0:0:1.5", 1.5)]
+    [InlineData("23:59:59", 86_399)]
+    [InlineData("1.00:00:00", 86_400)]
+    public void A_duration_with_one_meaning_is_bound(string text, double seconds) => Assert.Equal(
+        TimeSpan.FromSeconds(seconds),
+        akka.WithPaxosClient(Section($"Paxos:OperationTimeout={text}")).Configuration.Value.GetTimeSpan("paxos.client.operation-timeout"));
 
     [Fact]
     public void A_client_reports_a_misspelled_key_too() => Assert.Contains(

@@ -151,7 +151,7 @@ public sealed class SingleNodeOptionsSpec : IDisposable
     {
         var settings = layers.Aggregate<Dictionary<string, string?>, IConfigurationBuilder>(
             new ConfigurationBuilder(), (builder, layer) => builder.AddInMemoryCollection(layer)).Build();
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.Services.Configure<HostOptions>(host => host.StartupTimeout = TimeSpan.FromMinutes(2));
         builder.Services.AddPaxos().AddAkka("app", akka => akka
             .AddHocon($"akka.loglevel = ERROR\npaxos.operation-timeout = 60s\n{hocon}", HoconAddMode.Prepend)

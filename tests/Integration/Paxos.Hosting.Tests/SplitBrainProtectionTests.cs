@@ -15,6 +15,8 @@ public sealed class SplitBrainProtectionTests
     private const string Resolver = "akka.cluster.split-brain-resolver";
     private const string Daemons = "akka.cluster.sharded-daemon-process.sharding";
     private const string Lease = PaxosLease.ConfigPath;
+    private const string OwnLease = "akka.cluster.singleton.use-lease = mine\n"
+        + "mine.lease-class = \"Paxos.Coordination.PaxosLease, Paxos.Coordination\"\n";
 
     private static readonly Config Defaults =
         ConfigurationFactory.FromResource<Akka.Cluster.Cluster>("Akka.Cluster.Configuration.Cluster.conf");
@@ -45,7 +47,7 @@ public sealed class SplitBrainProtectionTests
             Assert.Equal(Lease, daemons.LeaseSettings.LeaseImplementation);
             Assert.Equal(isQuick ? 1 : 5, daemons.LeaseSettings.LeaseRetryInterval.TotalSeconds);
             Assert.True(config.GetBoolean("paxos.quarantine.exit"));
-            Assert.Empty(SplitBrainProtection.Warnings(config));
+            Assert.Empty(SplitBrainProtection.Mistakes(config).Concat(SplitBrainProtection.Warnings(config)));
         });
 
     [Fact]
@@ -66,30 +68,37 @@ public sealed class SplitBrainProtectionTests
     [Theory]
     [InlineData($"{Resolver}.stable-after = 30s", "is not above stable-after")]
     [InlineData($"{Resolver}.down-all-when-unstable = on", "is not above stable-after")]
-    [InlineData($"{Resolver}.active-strategy = keep-majority", "uses no lease")]
+    [InlineData($"{Resolver}.active-strategy = down-all", "all nodes exit")]
     [InlineData($"{Lease}.heartbeat-timeout = 2s", "heartbeat-timeout is below")]
     [InlineData($"{Lease}.lease-operation-timeout = 1s", "lease-operation-timeout is below")]
+    [InlineData("paxos.quarantine.exit = False", "without its vote")]
+    [InlineData($"{OwnLease}mine.heartbeat-timeout = 1s", "mine.heartbeat-timeout is below")]
+    public void Settings_that_stop_too_much_get_a_warning(string hocon, string warning)
+    {
+        var config = Protected(hocon);
+
+        Assert.Empty(SplitBrainProtection.Mistakes(config));
+        Assert.Contains(warning, Assert.Single(SplitBrainProtection.Warnings(config)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData($"{Resolver}.active-strategy = keep-majority", "uses no lease")]
+    [InlineData($"{Resolver}.active-strategy = keep-oldest", "uses no lease")]
+    [InlineData($"{Resolver}.active-strategy = static-quorum", "uses no lease")]
     [InlineData("akka.cluster.sharding.use-lease = \"\"", "may run twice")]
     [InlineData("akka.cluster.singleton.use-lease = \"\"", "may run twice")]
     [InlineData($"{Daemons}.use-lease = \"\"", "may run twice")]
     [InlineData("akka.cluster.sharding.coordinator-singleton = mine", "mine.use-lease is empty")]
-    [InlineData("akka.cluster { singleton.use-lease = \"\", down-removal-margin = 0s }", "only a timeout")]
+    [InlineData("akka.cluster { singleton.use-lease = \"\", down-removal-margin = 0s }", "may run twice")]
     [InlineData("akka.cluster.downing-provider-class = \"\"", "the resolver does not run")]
     [InlineData("akka.cluster.downing-provider-class = \"Akka.Cluster.AutoDowning, Akka.Cluster\"", "the resolver does not run")]
     [InlineData($"{Resolver}.lease-majority.release-after = 1s", "in turn")]
     [InlineData("akka.cluster.run-coordinated-shutdown-when-down = off", "may keep running")]
     [InlineData("akka.coordinated-shutdown.terminate-actor-system = off", "may keep running")]
-    [InlineData("paxos.quarantine.exit = False", "may keep running")]
-    [InlineData(
-        "akka.cluster.singleton.use-lease = mine\nmine { heartbeat-timeout = 1s, "
-            + "lease-class = \"Paxos.Coordination.PaxosLease, Paxos.Coordination\" }",
-        "mine.heartbeat-timeout is below")]
-    public void Unsafe_settings_get_a_warning(string hocon, string warning)
-    {
-        var config = InEachOrder(akka => akka.WithPaxosSplitBrainProtection(quickTakeover: true).AddHocon(hocon, HoconAddMode.Prepend));
-
-        Assert.Contains(warning, Assert.Single(SplitBrainProtection.Warnings(config.Single())), StringComparison.Ordinal);
-    }
+    [InlineData($"{Resolver}.stable-after = 20", "stable-after is 20, without a unit")]
+    [InlineData($"{OwnLease}mine.heartbeat-timeout = 15", "mine.heartbeat-timeout is 15, without a unit")]
+    public void Settings_that_let_both_sides_or_two_actors_run_are_mistakes(string hocon, string mistake) =>
+        Assert.Contains(mistake, Assert.Single(SplitBrainProtection.Mistakes(Protected(hocon))), StringComparison.Ordinal);
 
     [Fact]
     public async Task An_app_without_Paxos_does_not_start()
@@ -100,6 +109,9 @@ public sealed class SplitBrainProtectionTests
 
         Assert.Contains("needs WithClustering, and WithPaxos", refusal.ToString(), StringComparison.Ordinal);
     }
+
+    private static Config Protected(string hocon) =>
+        InEachOrder(akka => akka.WithPaxosSplitBrainProtection(quickTakeover: true).AddHocon(hocon, HoconAddMode.Prepend)).Single();
 
     private static double Seconds(Config config, string path) => config.GetTimeSpan(path).TotalSeconds;
 

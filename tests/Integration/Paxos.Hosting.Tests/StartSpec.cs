@@ -213,7 +213,7 @@ public sealed class StartSpec : IDisposable
         var options = new PaxosOptions { Node = "a", Members = members, Bootstrap = true, WaitUntilReady = true };
         options.DataDirectory = directory["a"];
         change?.Invoke(options);
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.Services.Configure<HostOptions>(host => host.StartupTimeout = startupTimeout ?? TimeSpan.FromMinutes(2));
         builder.Services.AddPaxos().AddAkka("app", akka =>
         {

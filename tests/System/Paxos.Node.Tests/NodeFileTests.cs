@@ -41,7 +41,25 @@ public sealed class NodeFileTests : IDisposable
     [InlineData("  node = \"a\"", "}", ":15: this '}' closes nothing")]
     [InlineData("  members {", "  members { {", ":4: a setting without a name")]
     [InlineData("    c {", "    c {\n      x {", ":16: the '{' of line 1 (paxos) is never closed: add a '}'")]
-    [InlineData("  node = \"a\"", "  node = ${nothing}", "Unresolved substitution: nothing")]
+    [InlineData("  node = \"a\"", "  node = ${NODE}", ":2: paxos.node refers to ${NODE}, which is not a setting", "set PAXOS__NODE.")]
+    [InlineData("  node = \"a\"", "  node = a\n  node = ${?NODE}", ":3: paxos.node has an unsupported substitution", "set PAXOS__NODE.")]
+    [InlineData("  node = \"a\"", "  node = ${NODE:-a}", ":2: paxos.node has an unsupported substitution")]
+    [InlineData("  node = \"a\"", "  node = ${ paxos.data-dir }", ":2: paxos.node has an unsupported substitution")]
+    [InlineData("  node = \"a\"", "  node = ${paxos.data-dir", ":2: the '${' in the value of paxos.node is never closed")]
+    [InlineData("paxos {", "akka.remote.retry-gate-closed-for = 5\npaxos {", "akka.remote.retry-gate-closed-for is 5, without a unit")]
+    [InlineData("  node = \"a\"", "  node = $NODE", ":2: the value of paxos.node has a '$'", "no variable")]
+    [InlineData("  node = \"a\"", "  node = ${paxos.data-dir}\"x\"", "as in ${base}/data")]
+    [InlineData("  node = \"a\"", "  node = \"x\"${paxos.data-dir}", "as in ${base}/data")]
+    [InlineData("  node = \"a\"", "  node = a\n  node = ${paxos.node}x", ":3: paxos.node has a circular substitution")]
+    [InlineData("  node = \"a\"", "  node = ${paxos.cluster}\n  cluster = ${paxos.node}", "has a circular substitution")]
+    [InlineData("  node = \"a\"", "  node = a\n  http-hosts = [${?HOST}]", ":3: paxos.http-hosts has an unsupported substitution")]
+    [InlineData("  node = \"a\"", "  node = a\n  http-hosts = [*.example.com]", ":3: the value of paxos.http-hosts contains a '*'")]
+    [InlineData("paxos {", "x.window = 1\npaxos {\n  log = ${x}\n  log.page-bytes = 9", ":3: paxos.log is a substitution, but")]
+    [InlineData("paxos {", "x.window = 1\npaxos {\n  log { page-bytes = 9 }\n  log = ${x}", ":4: paxos.log is a substitution, but")]
+    [InlineData("paxos {", "x.window = 1\ny.page-bytes = 9\npaxos {\n  log = ${x} ${y}", ":4: paxos.log joins a section or a list")]
+    [InlineData("paxos {", "x = [a]\npaxos {\n  http-hosts = b ${x}", ":3: paxos.http-hosts joins a section or a list")]
+    [InlineData("paxos {", "x.windw = 1\npaxos {\n  log = ${x}", "no setting 'paxos.log.windw'. Did you mean 'window'?")]
+    [InlineData("  node = \"a\"", "  node = a\n  log.idempotency-keep = 3600", "paxos.log.idempotency-keep is 3600, without a unit")]
     [InlineData("    c {", "    a {", ":11: the member 'a' is there twice (first on line 5)")]
     [InlineData("    c {", "    \"c d\" {", ":11: 'c d': a name cannot contain spaces")]
     [InlineData("data-dir", "data-dri", ":3: there is no setting 'paxos.data-dri'. Did you mean 'data-dir'?")]
@@ -98,6 +116,38 @@ public sealed class NodeFileTests : IDisposable
         Assert.Equal(new NodeId("a"), node.Settings.Node);
         Assert.Equal("/var/lib", node.Settings.DataDirectory);
         Assert.Equal(new HostPort("127.0.0.1", 4053), node.Remoting);
+    }
+
+    [Fact]
+    public void Options_override_a_file_in_JSON_form()
+    {
+        File.WriteAllText(path, $"{{ {Good} }} # the end");
+
+        Assert.Equal("other", NodeConfiguration.Compose(new NodeOptions { ConfigFile = path, Data = "other" }).Settings.DataDirectory);
+    }
+
+    [Fact]
+    public void Substitutions_of_texts_lists_and_sections_work_until_a_variable_reaches_into_one()
+    {
+        File.WriteAllText(path, Good + """
+
+            site { base = "/srv", one = [x], two = [y], log.window = 7 }
+            paxos.data-dir = ${site.base}/${paxos.node}
+            paxos.http-hosts = ${site.one} ${site.two}
+            paxos.log = ${site.log} # all of it
+            """);
+
+        var settings = Compose("PAXOS__CLUSTER", "shop");
+
+        Assert.Equal(("/srv/a", "x y", 7), (settings.DataDirectory, string.Join(' ', settings.HttpHosts), settings.Log.Options.Window));
+        Assert.Equal("${x}", Compose("PAXOS__DATA_DIR", "${x}").DataDirectory);
+        Assert.Contains("paxos.log is a substitution", Assert.Throws<UsageException>(() => Compose("PAXOS__LOG__WINDOW", "1")).Message);
+
+        Actors.Settings.PaxosSettings Compose(string name, string value) => NodeConfiguration.Compose(new NodeOptions
+        {
+            ConfigFile = path,
+            Environment = EnvironmentSettings.Read(new Dictionary<string, string> { [name] = value }),
+        }).Settings;
     }
 
     [Theory]

@@ -42,7 +42,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
     private static readonly string Home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
 
     private static readonly Kind Duration = new(
-        "3s", ["3 s", "3sec", "3S", "3.0 Seconds", "0.05min", "2s1000ms", "3000", Q("00:00:03"), "'3s'", "\"3s \\r\""], ["soon", "0", "-3s", Q("00:03"), Q("1,5s"), Q(""), "null", "[3s]", "{ a = 1 }"]);
+        "3s", ["3 s", "3sec", "3S", "3.0 Seconds", "0.05min", "2s1000ms", Q("00:00:03"), "'3s'", "\"3s \\r\""], ["soon", "0", "3000", "1.5", Q("1.5:00:00"), "-3s", Q("00:03"), Q("1,5s"), Q(""), "null", "[3s]", "{ a = 1 }"]);
 
     private static readonly Kind Size = new(
         "8192", ["8KiB", "8 kib", "8K", "8Ki", "8.192 kB", "8192b", Q("8192 bytes"), "'8192'"], ["-1", "1.5", "8 pages", "99999999999999999999", Q(""), "null", "[1]", "{ a = 1 }"]);
@@ -146,23 +146,29 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
     }
 
     [Fact]
-    public void Every_duration_without_a_unit_is_warned_of()
+    public void Every_duration_without_a_unit_is_refused()
     {
         var durations = Rows.Where(row => row.Value.Clean == Duration.Clean || row.Key.EndsWith("-timeout", StringComparison.Ordinal))
             .Select(row => row.Key)
             .Append("akka.coordination.lease.paxos.heartbeat-timeout");
 
         Assert.All(durations, setting =>
-            Assert.StartsWith($"The setting {setting} is 10 without a unit, which means 10 milliseconds.", Assert.Single(WarningsOf($"{setting} = 10"))));
+            Assert.StartsWith($"The setting {setting} is 10, without a unit. Write 10s", RefusalOf($"{setting} = 10")));
     }
 
     [Fact]
-    public void Every_misspelled_setting_is_warned_of() => Assert.All(Paths("paxos", Defaults.GetValue("paxos")), setting =>
-    {
-        var (section, name) = (setting[..setting.LastIndexOf('.')], setting.Split('.')[^1]);
-        foreach (var wrong in (string[])[name.ToUpperInvariant().Replace('-', '_'), Pascal(name), name + "x"])
-            Assert.Equal($"There is no setting '{section}.{wrong}', so it is ignored. Did you mean '{name}'?", Assert.Single(WarningsOf($"{section}.{wrong} = 1")));
-    });
+    public void Every_misspelled_setting_is_refused_unless_a_plugin_may_know_it() =>
+        Assert.All(Paths("paxos", Defaults.GetValue("paxos")), setting =>
+        {
+            var (section, name) = (setting[..setting.LastIndexOf('.')], setting.Split('.')[^1]);
+            var isOfPlugin = Defaults.GetValue($"paxos.{setting.Split('.')[1]}").GetObject() is { } top && SettingNames.IsPlugin(top);
+            foreach (var wrong in (string[])[name.ToUpperInvariant().Replace('-', '_'), Pascal(name), name + "x"])
+            {
+                var hocon = $"{section}.{wrong} = 1";
+                var said = isOfPlugin ? Assert.Single(WarningsOf(hocon)) : RefusalOf(hocon);
+                Assert.EndsWith($"setting '{section}.{wrong}'. Did you mean '{name}'?", said);
+            }
+        });
 
     [Fact]
     public void Every_setting_has_a_variable_in_each_convention() => Assert.All(Paths("paxos", Defaults.GetValue("paxos")), setting =>
@@ -174,32 +180,47 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
     });
 
     [Theory]
-    [InlineData("Paxos { node = a }", "The section 'Paxos' is ignored. Did you mean 'paxos'?")]
-    [InlineData("\"paxos.node\" = a", "a name in quotes is not a path")]
+    [InlineData("Paxos { node = a, nod = b, other = c }", "There is no section 'Paxos'. Did you mean 'paxos'?")]
+    [InlineData("paxso.node = a", "There is no section 'paxso'")]
+    [InlineData("akka.paxos.node = a", "Move the section 'paxos' out of 'akka'")]
+    [InlineData("\"paxos.node\" = a", "A name in quotes is not a path")]
     [InlineData("paxos.members.a.role = [learner]", "Did you mean 'roles'?")]
     [InlineData("paxos.member.a.address = x", "Did you mean 'members'?")]
+    [InlineData("paxos { first = 1, second = 2 }", "There is no setting 'paxos.second'. Remove it")]
+    [InlineData("akka.coordination.lease.paxos.heartbeat-timout = 9s", "Did you mean 'heartbeat-timeout'?")]
+    [InlineData("akka.coordination.lease.paxos.heartbeat-timeout = 9sec", "heartbeat-timeout is not a duration that Akka.NET accepts")]
+    [InlineData("paxos.data-dir = ${?DATA}", "The setting paxos.data-dir has a substitution")]
+    [InlineData("site.port = ${?PORT}\npaxos.node = a", "The setting site.port has a substitution")]
+    public void A_setting_that_would_be_ignored_or_misread_is_refused(string hocon, string says) => Assert.Contains(says, RefusalOf(hocon));
+
+    [Theory]
     [InlineData("paxos.operation-timeout = 864000000ms", "a bare number in a TimeSpan option as days")]
     [InlineData("paxos.election.timeout = 5us", "Write 1ms or more")]
-    [InlineData("akka.coordination.lease.paxos.heartbeat-timout = 9s", "Did you mean 'heartbeat-timeout'?")]
-    [InlineData("akka.coordination.lease.paxos.heartbeat-timeout = 9sec", "Write 9000ms")]
     public void A_likely_mistake_is_warned_of(string hocon, string warning) => Assert.Contains(warning, Assert.Single(WarningsOf(hocon)));
 
     [Theory]
     [InlineData("paxos.plugins.mine { class = x, anything = 1 }")]
     [InlineData("paxos.journal { connection-string = x, batch-size = 5, auto-initialize = on }")]
+    [InlineData("taxes { address = x, rate = 1 }")]
     [InlineData("paxos.protocols.Bank = raft")]
     [InlineData("praxis { doctor = x }\npaxos-app { node = a }")]
     public void Settings_of_plugins_and_apps_are_left_alone(string hocon) => Assert.Empty(WarningsOf(hocon));
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("founders = [a, b]", true)]
+    public void A_single_node_warns_only_if_it_ignores_other_nodes(string hocon, bool warns) => Assert.Equal(
+        warns,
+        new PaxosSettings(ConfigurationFactory.ParseString($"single-node = on\n{hocon}").WithFallback(Defaults.GetConfig("paxos")))
+            .Warnings.Any(warning => warning.Contains("single-node", StringComparison.Ordinal)));
 
     [Fact]
     public void The_files_in_hocon_have_no_warnings() => Assert.All(
         Directory.GetFiles(Path.Combine(Repository.Root, "hocon")), file => Assert.Empty(WarningsOf(File.ReadAllText(file))));
 
-    private static List<string> WarningsOf(string hocon)
-    {
-        var config = ConfigurationFactory.ParseString(hocon);
-        return [.. SettingWarnings.Of(config, Defaults), .. SettingWarnings.OfZooKeeper(config, Defaults)];
-    }
+    private static IReadOnlyList<string> WarningsOf(string hocon) => SettingCheck.Run(ConfigurationFactory.ParseString(hocon), Defaults);
+
+    private static string RefusalOf(string hocon) => Assert.Throws<PaxosConfigurationException>(() => WarningsOf(hocon)).Message;
 
     // Returns everything that the production code has read, or its error.
     private string Read(string setting, string hocon)

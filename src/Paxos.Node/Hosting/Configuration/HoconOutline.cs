@@ -2,7 +2,8 @@ using System.Text;
 
 namespace Paxos.Node.Configuration;
 
-internal readonly record struct HoconEntry(string Path, int Line, bool IsSection);
+/// <param name="Substitution">A value or list item with <c>${</c>. It has an entry of its own, after that of its setting.</param>
+internal readonly record struct HoconEntry(string Path, int Line, bool IsSection, string? Substitution = null);
 
 /// <summary>
 /// Finds the settings of a HOCON text, and reports syntax errors that Akka's parser silently accepts: unclosed sections, a missing '=', and
@@ -13,12 +14,16 @@ internal sealed class HoconOutline
     // Each level is a recursive call, here and in Akka's parser. The limit prevents a stack overflow.
     private const int MaxDepth = 100;
 
+    private const string SubstitutionForms = "A substitution names a setting of this file, and no variable. It stands alone or in a text "
+        + "without quotes, as in ${base}/data. Put a literal '$' in quotes.";
+
     private readonly List<HoconEntry> entries = [];
     private readonly string file;
     private readonly string text;
     private int at;
     private int line = 1;
     private int depth;
+    private (int Open, int Close)? braces;
 
     private HoconOutline(string file, string text)
     {
@@ -27,19 +32,32 @@ internal sealed class HoconOutline
     }
 
     /// <exception cref="UsageException">The text has a mistake. The message begins with file and line.</exception>
-    public static IReadOnlyList<HoconEntry> Read(string file, string text)
+    public static IReadOnlyList<HoconEntry> Read(string file, string text) => Of(file, text).entries;
+
+    /// <summary>Removes the braces around a text in JSON form, because Akka's parser ignores all that is appended to them.</summary>
+    /// <inheritdoc cref="Read"/>
+    public static string WithoutBraces(string file, string text) =>
+        Of(file, text).braces is var (open, close) ? $"{text[..open]}{text[(open + 1)..close]}" : text;
+
+    private static HoconOutline Of(string file, string text)
     {
         var outline = new HoconOutline(file, text);
         outline.SkipBlank();
         // In JSON form, the whole text is in braces.
         if (outline.Peek() == '{')
+        {
+            var open = outline.at;
             outline.ReadSection("");
+            outline.braces = (open, outline.at - 1);
+        }
         else
+        {
             outline.ReadSettings("", openedOn: 0);
+        }
         outline.SkipBlank();
         if (outline.Peek() is not null)
             throw outline.Wrong("the file goes on after its last '}'.");
-        return outline.entries;
+        return outline;
     }
 
     private void ReadSection(string path)
@@ -199,17 +217,29 @@ internal sealed class HoconOutline
         while (Peek() is { } c and not ('\n' or ',' or '}' or ']' or '#') && !(c == '/' && Peek(1) == '/'))
         {
             if (c == '$' && Peek(1) == '{')
-                at = Math.Max(at, text.IndexOf('}', at));
+                SkipSubstitution(path);
             else if (c == '=' && listOpenedOn > 0)
                 throw Unclosed(path, listOpenedOn);
             else if (c is ':' or '"' && text[start] is '\'' or '“' or '”' or '„' or '‘')
                 throw Wrong($"the value of {path} begins with {text[start]}, but HOCON knows only straight double quotes. Write \"VALUE\".");
-            else if (c is '=' or ':' or '"' or '{' or '[')
+            // Quotes would turn these into literal text.
+            else if (c == '$' || (c is '"' or '{' or '[' or ':' && text[start..at].Contains("${", StringComparison.Ordinal)))
+                throw Wrong($"the value of {path} has a '{c}' that is not supported. {SubstitutionForms}");
+            // In a list, Akka's parser would loop at such a character until the memory is full.
+            else if (c is '=' or ':' or '"' or '{' or '[' or '`' or '^' or '?' or '!' or '@' or '*' or '&' or '\\')
                 throw Wrong($"the value of {path} contains a '{c}'. Put the value in quotes, and write one setting per line.");
             at++;
         }
         if (text[start..at].Trim().Length == 0)
             throw Wrong($"{path} has no value: write one after the '='.");
+        if (text[start..at] is var value && value.Contains("${", StringComparison.Ordinal))
+            entries.Add(new HoconEntry(path, line, IsSection: false, value));
+    }
+
+    private void SkipSubstitution(string path)
+    {
+        var end = text.IndexOfAny(['}', '\n'], at);
+        at = end >= 0 && text[end] == '}' ? end : throw Wrong($"the '${{' in the value of {path} is never closed: add a '}}'.");
     }
 
     // Akka reads { a = "x" b = 1 } as a = "x b".
@@ -217,7 +247,7 @@ internal sealed class HoconOutline
     {
         SkipSpaces();
         if (Peek() is { } c and not ('\n' or ',' or '}' or '#') && !(c == '/' && Peek(1) == '/'))
-            throw Wrong($"there is more text after the value of {path}. Write one setting per line.");
+            throw Wrong($"there is more text after the value of {path}. {(c == '$' ? SubstitutionForms : "Write one setting per line.")}");
     }
 
     private void SkipSpaces()

@@ -266,6 +266,8 @@ internal sealed class NodeConfiguration
             throw new UsageException($"{file}: the setting paxos is no section. Write paxos {{ }}, with the settings inside the braces.");
         try
         {
+            SettingCheck.Run(given, ZooKeeperOptions.DefaultConfig());
+            AkkaDurations.Check(given);
             var own = new HostPort(Dns.GetHostName(), bind?.Port ?? DefaultPort);
             return new PaxosSettings(given.WithFallback(PaxosExtension.DefaultConfig()).GetConfig("paxos"), own.ToString());
         }

@@ -28,6 +28,7 @@ internal static class NodeFile
         if (text.Length > 1 && (text[0] == '\0' || text[1] == '\0'))
             throw new UsageException($"{path}: the file is not UTF-8. It looks like UTF-16 without a byte order mark. Save it as UTF-8.");
         text = text.Replace("\r\n", "\n").Replace('\r', '\n');
+        text = HoconOutline.WithoutBraces(path, text);
         var entries = HoconOutline.Read(path, text);
         Parse(path, text);
         if (!entries.Any(entry => entry.Path.StartsWith("paxos", StringComparison.Ordinal)))
@@ -42,7 +43,17 @@ internal static class NodeFile
         return text;
     }
 
+    /// <param name="text">The result of <see cref="Read"/>, which the settings of variables and options may follow.</param>
+    /// <exception cref="UsageException">The text contains a mistake.</exception>
     public static Config Parse(string source, string text)
+    {
+        var substitutions = text.Contains('$') ? new Substitutions(source, HoconOutline.Read(source, text)) : null;
+        var parsed = ParseWithAkka(source, text);
+        substitutions?.CheckJoins(parsed);
+        return parsed;
+    }
+
+    private static Config ParseWithAkka(string source, string text)
     {
         try
         {

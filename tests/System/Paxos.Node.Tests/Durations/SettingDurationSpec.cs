@@ -91,15 +91,15 @@ public sealed class SettingDurationSpec
     public Task A_setting_of_the_lease_works_or_is_refused_by_name(string setting, string value) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, Features);
-        cluster.StartApp("app", $"{Features}\n{setting} = {value}");
 
-        var refusal = await Record.ExceptionAsync(async () => Assert.True(await LeaseOf("app").Acquire()));
+        var refusal = await Record.ExceptionAsync(async () =>
+        {
+            cluster.StartApp("app", $"{Features}\n{setting} = {value}");
+            Assert.True(await LeaseOf("app").Acquire());
+        });
 
         Assert.Equal(refusal is not null, await LeaseOf("a").Acquire());
-        // Akka.NET parses these settings before the lease sees them.
-        if (refusal is FormatException)
-            AssertWarned(cluster, "app", setting);
-        else if (refusal is not null)
+        if (refusal is not null)
             Assert.Contains(setting.Split('.')[^1], refusal.Message);
 
         Lease LeaseOf(string owner) => LeaseProvider.Get(cluster.System(owner)).GetLease("lease", PaxosLease.ConfigPath, owner);
