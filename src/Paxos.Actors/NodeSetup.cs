@@ -119,11 +119,12 @@ internal static class NodeSetup
         var meter = new PaxosMeter(settings, board, directory.Identity.Member);
         system.RegisterOnTermination(meter.Dispose);
         system.RegisterOnTermination(new PortMeter(settings, ports).Dispose);
+        var isSimulated = settings.Platform != Platform.Real || setup.Transport is ISimulatedTransport;
         var node = new NodeContext(
             settings,
             directory.Identity.Member,
             setup.Transport ?? new AkkaTransport(system, setup.Users is not null),
-            JournalSetup.Open(system, settings, directory, isSimulated: settings.Platform != Platform.Real || setup.Transport is ISimulatedTransport),
+            JournalSetup.Open(system, settings, directory, isSimulated),
             board,
             meter,
             setup.Random ?? settings.Platform.Random,

@@ -70,7 +70,9 @@ internal sealed class DatabaseRows(JournalDatabase database, Identity owner)
     {
         var canceled = new CanceledCommits();
         canceled.Watch(database.Connection);
-        database.Run(database.IsPostgres ? $"BEGIN; SET LOCAL synchronous_commit = on; SET LOCAL {CanceledCommits.LevelSetting} = warning" : "BEGIN");
+        database.Run(database.IsPostgres
+            ? $"BEGIN; SET LOCAL synchronous_commit = on; SET LOCAL {CanceledCommits.LevelSetting} = warning"
+            : "BEGIN");
         database.Run($"DELETE FROM {database.Table} WHERE {database.RowsOf(owner.Incarnation)}");
         var (highest, copied) = (JournalCopies.HighestNumbers(table, owner.Incarnation), 0L);
         // A database counts the events as the sum of these numbers. After a move to segments, the file may have counted more.

@@ -39,7 +39,8 @@ public sealed class ConfigurationTests
     [Fact]
     public void A_user_vouches_for_the_storage_with_an_option_of_the_database()
     {
-        var section = Section("Paxos:Database:Provider=PostgreSQL.15", "Paxos:Database:ConnectionString=Host=db", "Paxos:Database:TrustStorage=true");
+        var section = Section(
+            "Paxos:Database:Provider=PostgreSQL.15", "Paxos:Database:ConnectionString=Host=db", "Paxos:Database:TrustStorage=true");
 
         Assert.True(akka.WithPaxos(section).Configuration.Value.GetBoolean("paxos.journal.trust-storage"));
     }

@@ -27,7 +27,8 @@ internal sealed class DurabilityRisks(PluginSection plugin)
 {
     public const string TrustSetting = "trust-storage";
 
-    public bool TrustsStorage { get; } = new SettingReader(plugin.Config.WithFallback($"{TrustSetting} = off"), plugin.Path).Flag(TrustSetting);
+    public bool TrustsStorage { get; } =
+        new SettingReader(plugin.Config.WithFallback($"{TrustSetting} = off"), plugin.Path).Flag(TrustSetting);
 
     public static Finding NotDurable(string journal, string remedy) => Finding.No(IsDurable, Flaw.NotDurable,
         $"The journal {journal} is not durable, so a crash would lose acknowledged writes. This node does not vote with it. {remedy}");

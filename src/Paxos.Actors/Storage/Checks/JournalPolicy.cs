@@ -23,21 +23,22 @@ internal static class JournalPolicy
             throw new PaxosConfigurationException(refusal.Text);
     }
 
-    /// <summary>Like <see cref="Admit"/>, for a node whose peers rely on its votes.</summary>
+    /// <summary>Refuses a journal in memory. Call it if peers may rely on the votes of this node.</summary>
     /// <inheritdoc cref="Admit" path="/exception"/>
     public static void RefuseMemory(IEnumerable<Finding> findings)
     {
         if (findings.FirstOrDefault(finding => finding.Flaw == Flaw.InMemory) is { } memory)
         {
             throw new PaxosConfigurationException(
-                $"{memory.Text} It needs paxos.single-node or the test kit. Otherwise, use a journal in the data directory or in a database.");
+                $"{memory.Text} It needs paxos.single-node or the test kit. Otherwise, remove the setting of that journal.");
         }
     }
 
     /// <summary>Returns why a running node must write nothing until the cause is gone, or null.</summary>
-    public static string? WhyNoWrites(IEnumerable<Finding> findings) => findings.FirstOrDefault(finding => finding.Flaw == Flaw.NotDurable)?.Text;
+    public static string? WhyNoWrites(IEnumerable<Finding> findings) =>
+        findings.FirstOrDefault(finding => finding.Flaw == Flaw.NotDurable)?.Text;
 
-    /// <summary>Returns why a running node must stop for good, or null. After these faults, its memory and its journal may differ.</summary>
+    /// <summary>Returns why a running node must stop for good, or null. Its memory and its journal may differ by then.</summary>
     public static Fatal? FaultOf(IEnumerable<Finding> findings) => findings
         .Select(finding => finding.Flaw switch
         {
@@ -50,7 +51,8 @@ internal static class JournalPolicy
     /// <summary>Returns the notices for a node that goes on. <see cref="WhyNoWrites"/> is a notice of the node's storage instead.</summary>
     public static IReadOnlyList<Notice> NoticesOf(string journal, IReadOnlyList<Finding> findings) =>
     [
-        .. findings.Where(finding => finding.Flaw is not (Flaw.None or Flaw.Unchecked or Flaw.NotDurable)).Select(finding => NoticeOf(journal, finding)),
+        .. findings.Where(finding => finding.Flaw is not (Flaw.None or Flaw.Unchecked or Flaw.NotDurable))
+            .Select(finding => NoticeOf(journal, finding)),
         .. findings.Where(finding => finding.Flaw == Flaw.Unchecked).ToList() is [_, ..] open ? [Unchecked(journal, open)] : (Notice[])[],
     ];
 

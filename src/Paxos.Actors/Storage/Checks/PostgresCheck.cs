@@ -114,8 +114,8 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     {
         HasStandby = Database.Ask(StandbyRecords.HasStandby) is true;
         return !HasStandby || isOurPlugin ? Finding.Yes(IsDurable) : Finding.No(IsDurable, Flaw.Unreplicated,
-            $"The journal {Name} has a synchronous standby, but {Database.Plugin.Path}.class is changed, so this node cannot tell whether the "
-            + "standby has confirmed a commit. A failover can lose acknowledged writes. Remove that setting.");
+            $"The journal {Name} has a synchronous standby, but {Database.Plugin.Path}.class is changed, so this node cannot tell "
+            + "whether the standby has confirmed a commit. A failover can lose acknowledged writes. Remove that setting.");
     }
 
     protected override Finding AskOnlyWriter()
@@ -225,10 +225,11 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
             ? Math.Min(given, MaxStallMs)
             : MaxStallMs;
         var options = named.TryGetValue("Options", out var ofApp) ? ofApp : Environment.GetEnvironmentVariable("PGOPTIONS");
+        var ours = $"-c {CommitSetting}={commit} -c {IdleSetting}={idleMs} -c {CanceledCommits.LevelSetting}=warning";
         var pinned = new DbConnectionStringBuilder
         {
             ConnectionString = named.ConnectionString,
-            ["Options"] = $"{options} -c {CommitSetting}={commit} -c {IdleSetting}={idleMs} -c {CanceledCommits.LevelSetting}=warning".Trim(),
+            ["Options"] = $"{options} {ours}".Trim(),
         };
         takesOptions = sessions != SessionUse.Shared && TakesOptions(pinned.ConnectionString);
         if (takesOptions)

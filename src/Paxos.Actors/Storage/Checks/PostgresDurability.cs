@@ -63,7 +63,7 @@ internal static class PostgresDurability
         if (fullPages is "off")
             risks.Add(new(OnSomeStorage, "The server has full_page_writes = off. Turn it on."));
         if (syncRetry is "on")
-            risks.Add(new(OnSomeStorage, "The server has data_sync_retry = on, so it goes on after a failed sync. Turn it off, and restart the server."));
+            risks.Add(new(OnSomeStorage, "The server has data_sync_retry = on, and goes on after a failed sync. Restart it without that."));
         if (setLogged is string statements)
             risks.Add(new(Always, $"The table is unlogged, so a crash empties it. Run: {statements}"));
         if (judge.Weigh(journal, risks) is { } flaw)

@@ -51,9 +51,9 @@ internal sealed class SqliteCheck(JournalDatabase database, Identity owner) : Li
         if (held?.FindLost() is { } lost)
             return Finding.No(IsDurable, Flaw.FileLost, lost);
         if (!isLogSynced && WhyNoLog() is { } why)
-            return DurabilityRisks.NotDurable(Name, $"The node cannot give the file a write-ahead log ({why}). Put it on a local disk, and unlock it.");
+            return NotDurable($"The node cannot give the file a write-ahead log ({why}). Put it on a local disk, and unlock it.");
         return JournalDatabase.Number(Database.Ask("PRAGMA synchronous")!) < SqliteFiles.Full
-            ? DurabilityRisks.NotDurable(Name, "Let its connections use PRAGMA synchronous = FULL.")
+            ? NotDurable("Let its connections use PRAGMA synchronous = FULL.")
             : Finding.Yes(IsDurable);
     }
 
@@ -72,6 +72,8 @@ internal sealed class SqliteCheck(JournalDatabase database, Identity owner) : Li
             return SecondProcess();
         }
     }
+
+    private Finding NotDurable(string remedy) => DurabilityRisks.NotDurable(Name, remedy);
 
     private string? WhyNoLog()
     {

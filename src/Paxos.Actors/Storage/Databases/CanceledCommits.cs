@@ -5,8 +5,8 @@ namespace Paxos.Actors.Storage;
 
 /// <summary>Counts the commits that PostgreSQL has reported as done, although its synchronous standby has not confirmed them.</summary>
 /// <remarks>
-/// A cancel request ends the wait for the standby with only a warning (syncrep.c). The driver sends one at a timeout, and so can an operator.
-/// Any thread may use this class.
+/// A cancel request ends the wait for the standby with only a warning (syncrep.c). The driver sends one at a timeout, and so can an
+/// operator. Any thread may use this class.
 /// </remarks>
 internal sealed class CanceledCommits : CommandInterceptor
 {

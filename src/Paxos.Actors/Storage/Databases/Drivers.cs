@@ -76,10 +76,11 @@ internal static class Drivers
 
     public static bool IsSqlServer(string provider) => Regex.IsMatch(provider, @"^SqlServer|\.SqlClient$");
 
-    /// <summary>Adds the driver to a name that has only a dialect of MySQL. Akka.Persistence.Sql lists such names, but linq2db finds no driver.</summary>
-    public static PluginSection WithDriver(PluginSection plugin) => plugin.Provider is ProviderName.MySql57 or ProviderName.MySql80 or ProviderName.MariaDB10
-        ? plugin.With("provider-name", $"{plugin.Provider}.MySqlConnector")
-        : plugin;
+    /// <summary>Adds the driver to a name that has only a dialect of MySQL, because linq2db would find none.</summary>
+    public static PluginSection WithDriver(PluginSection plugin) =>
+        plugin.Provider is ProviderName.MySql57 or ProviderName.MySql80 or ProviderName.MariaDB10
+            ? plugin.With("provider-name", $"{plugin.Provider}.MySqlConnector")
+            : plugin;
 
     // linq2db chooses Npgsql for any name that has one of these words.
     private static bool IsNpgsql(string provider) => Regex.IsMatch(provider, "Npgsql|PostgreSQL");

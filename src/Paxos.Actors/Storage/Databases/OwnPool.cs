@@ -40,7 +40,7 @@ internal static class OwnPool
         return text;
     }
 
-    // Npgsql's multiplexing needs a pool, and logs in without asking for the password. It gains nothing, because each write is a transaction.
+    // Npgsql's multiplexing needs a pool, and logs in without asking for the password. Transactions gain nothing from it.
     private static DbConnectionStringBuilder WithoutMultiplexing(string given)
     {
         var text = new DbConnectionStringBuilder { ConnectionString = given };

@@ -11,7 +11,9 @@ using LinqToDB;
 namespace Paxos.Actors.Storage;
 
 /// <summary>The journal of Akka.Persistence.Sql, with the guards that need the plugin's own connections.</summary>
-/// <remarks>Its writes continue on its dispatcher. The plugin awaits its queue and then the result, which would be two hand-overs between threads.</remarks>
+/// <remarks>
+/// Its writes continue on its dispatcher. The plugin awaits its queue and then the result, which would be two hand-overs between threads.
+/// </remarks>
 [SuppressMessage("Performance", "CA1812", Justification = "Akka makes it, by the name in reference.conf.")]
 internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
 {

@@ -68,8 +68,8 @@ internal sealed class StandbyRecords
         {
             var begun = canceled.Count;
             await data.BeginTransactionAsync(IsolationLevel.ReadCommitted, cancellation).ConfigureAwait(false);
-            var rows = await data.ExecuteAsync(touch, cancellation, new DataParameter("id", persistenceId), new DataParameter("number", last))
-                .ConfigureAwait(false);
+            DataParameter[] record = [new("id", persistenceId), new("number", last)];
+            var rows = await data.ExecuteAsync(touch, cancellation, record).ConfigureAwait(false);
             await data.CommitTransactionAsync(cancellation).ConfigureAwait(false);
             canceled.ThrowIfAnySince(begun);
             // The record is gone, after a failover or a compaction. A commit that has written nothing proves nothing.

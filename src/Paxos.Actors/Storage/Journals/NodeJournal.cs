@@ -63,7 +63,7 @@ internal abstract class NodeJournal(string name, string plugin, ulong? events) :
     /// <inheritdoc cref="Protocol.Hello.IsCountHidden"/>
     public virtual bool IsCountHidden => false;
 
-    /// <summary>Counts the events if the start could not, and then returns true. Call it after a role's recovery, and before any write.</summary>
+    /// <summary>Counts the events if the start could not, and then returns true. Call it after a recovery, before any write.</summary>
     public bool CountLate()
     {
         if (Events.IsKnown || CountEvents() is not { } count)

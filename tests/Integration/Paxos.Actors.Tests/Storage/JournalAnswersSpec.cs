@@ -124,7 +124,8 @@ public sealed class JournalAnswersSpec(MariaDbServer mariaDb) : IClassFixture<Ma
     {
         var (settings, _) = await SettingsAsync(setup);
 
-        Assert.Matches("is in memory.*paxos.single-node", await AppNode.RefusalAsync(directory["a"], $"{settings}\npaxos.single-node = off"));
+        Assert.Matches(
+            "is in memory.*paxos.single-node", await AppNode.RefusalAsync(directory["a"], $"{settings}\npaxos.single-node = off"));
     }
 
     [Fact]

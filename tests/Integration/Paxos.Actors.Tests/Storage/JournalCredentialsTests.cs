@@ -189,7 +189,8 @@ public sealed class JournalCredentialsTests
     public async Task A_callback_is_refused_for_SQL_Server(string provider)
     {
         var system = ActorSystem.Create("app", ActorSystemSetup.Create(new CredentialsSetup { PasswordProvider = _ => new("token") }));
-        var plugin = new PluginSection("paxos.journal", PaxosExtension.DefaultConfig().GetConfig("paxos.journal")).With("provider-name", provider);
+        var plugin = new PluginSection("paxos.journal", PaxosExtension.DefaultConfig().GetConfig("paxos.journal"))
+            .With("provider-name", provider);
 
         var refusal = Record.Exception(() => JournalCredentials.AddTo(plugin, system, isRedirected: false, time));
 

@@ -37,8 +37,11 @@ public sealed class LossyMariaDbSpec(MariaDbServer server) : IClassFixture<Maria
     [InlineData("SET GLOBAL sql_mode = ''; ALTER TABLE journal MODIFY message blob", null, "settings")]
     public async Task A_node_acknowledges_nothing_and_does_not_start_until_the_cure(string fault, string? cure, string setup)
     {
-        var options = setup is "options" ? new DataOptions().UseConnectionString(MariaDbServer.Provider, server.ConnectionString(database)) : null;
-        var settings = $"paxos.operation-timeout = 3s\n{(options is null ? Settings : "paxos.journal.auto-initialize = off")}{(setup is "trust" ? Trust : "")}";
+        var options = setup is "options"
+            ? new DataOptions().UseConnectionString(MariaDbServer.Provider, server.ConnectionString(database))
+            : null;
+        var settings = $"paxos.operation-timeout = 3s\n{(options is null ? Settings : "paxos.journal.auto-initialize = off")}"
+            + (setup is "trust" ? Trust : "");
         await using (var node = await AppNode.StartAsync(directory["a"], settings, options))
         {
             await RunAsync(fault);
@@ -84,14 +87,17 @@ public sealed class LossyMariaDbSpec(MariaDbServer server) : IClassFixture<Maria
     [Fact]
     public async Task Semisynchronous_replication_that_has_fallen_back_is_a_notice()
     {
-        string[] plugin = MariaDbServer.Provider.StartsWith("MariaDB", StringComparison.Ordinal) ? [] : ["--plugin-load-add=semisync_source.so"];
+        string[] plugin = MariaDbServer.Provider.StartsWith("MariaDB", StringComparison.Ordinal)
+            ? []
+            : ["--plugin-load-add=semisync_source.so"];
         var setting = plugin is [] ? "rpl_semi_sync_master" : "rpl_semi_sync_source";
         using var own = new MariaDbServer { Options = ["--log-bin=log", "--server-id=1", "--sync-binlog=1", .. plugin] };
         await own.InitializeAsync();
         try
         {
             await own.RunAsync($"CREATE DATABASE {database}");
-            await using var node = await AppNode.StartAsync(directory["a"], AppNode.Sql(MariaDbServer.Provider, own.ConnectionString(database)));
+            await using var node = await AppNode.StartAsync(
+                directory["a"], AppNode.Sql(MariaDbServer.Provider, own.ConnectionString(database)));
             Assert.Empty(node.Notices);
 
             await own.RunAsync($"SET GLOBAL {setting}_timeout = 1, {setting}_enabled = ON");

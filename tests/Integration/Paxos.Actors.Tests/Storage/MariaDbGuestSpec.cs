@@ -32,7 +32,7 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
                 { "--innodb-doublewrite=0", "innodb_doublewrite = ON", false },
                 { "--innodb-doublewrite=false", "innodb_doublewrite = ON", false },
                 { "--log-bin=log --server-id=1 --sync-binlog=0", "sync_binlog = 1", true },
-                { "--log-bin=log --server-id=1 --sync-binlog=0 --innodb-flush-log-at-trx-commit=2", "commit = 1. Set sync_binlog = 1", true },
+                { "--log-bin=log --server-id=1 --sync-binlog=0 --innodb-flush-log-at-trx-commit=2", "commit = 1. Set sync_binlog", true },
             };
             if (IsMariaDb)
             {
@@ -197,7 +197,8 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
     [Theory]
     [MemberData(nameof(ServerOptions))]
     [Trait("Tier", "nightly")]
-    public async Task A_node_refuses_or_warns_if_the_options_of_its_server_give_up_durability(string options, string? remedy, bool isRefused)
+    public async Task A_node_refuses_or_warns_if_the_options_of_its_server_give_up_durability(
+        string options, string? remedy, bool isRefused)
     {
         List<string> commandLine = [];
         using var own = new MariaDbServer { Options = commandLine };

@@ -96,7 +96,8 @@ public sealed class PostgresDurabilitySpec : IDisposable
         }
 
         await using var trusting = await AppNode.StartAsync(
-            directory["a"], $"{AppNode.Sql(ProviderName.PostgreSQL15, server.ConnectionString("postgres"))}\npaxos.journal.trust-storage = on");
+            directory["a"],
+            $"{AppNode.Sql(ProviderName.PostgreSQL15, server.ConnectionString("postgres"))}\npaxos.journal.trust-storage = on");
         Assert.Empty(trusting.Notices);
         Assert.Equal("blue", await trusting.Paxos.DecideAsync("color", "blue"));
     }

@@ -15,6 +15,7 @@ namespace Paxos.Actors.Tests;
 public sealed class PostgresStandbySpec : IAsyncLifetime, IDisposable
 {
     private const string Records = "SELECT count(*) FROM journal";
+    private const string WaitingCommits = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
 
     private readonly TemporaryDirectory directory = new();
     private PostgresServer server = null!;
@@ -51,10 +52,10 @@ public sealed class PostgresStandbySpec : IAsyncLifetime, IDisposable
         var settings = Settings(ProviderName.PostgreSQL15, "Command Timeout=1");
         await using (var first = await AppNode.StartAsync(directory["a"], settings))
             await LeaveUnconfirmedRecordAsync(first);
-        await Eventually.HoldsAsync(() => Ask("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'") is 0L, () => "a commit waits");
+        await Eventually.HoldsAsync(() => Ask(WaitingCommits) is 0L, () => "a commit waits");
 
         var starting = AppNode.StartAsync(directory["a"], settings);
-        await Eventually.HoldsAsync(() => Ask("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'") is > 0L, () => "no commit waits");
+        await Eventually.HoldsAsync(() => Ask(WaitingCommits) is > 0L, () => "no commit waits");
         Assert.False(starting.IsCompleted);
         await FailOverAsync();
 

@@ -11,13 +11,14 @@ internal static class DriverHooks
     public static void ClearPool(DbConnection closed) =>
         closed.GetType().GetMethod("ClearPool", BindingFlags.Public | BindingFlags.Static, [closed.GetType()])?.Invoke(null, [closed]);
 
-    /// <summary>Returns an action that subscribes once to the notices of a connection of Npgsql. For other drivers, it does nothing.</summary>
+    /// <summary>Returns an action that subscribes once to a connection's notices. It does nothing unless the driver is Npgsql.</summary>
     /// <param name="onNotice">Gets the name of the server's function that has sent the notice.</param>
     public static Action<DbConnection> ListenToNotices(Type connection, Action<string?> onNotice)
     {
         if (connection.GetEvent("Notice") is not { EventHandlerType: { } type } notice)
             return _ => { };
-        var parameters = type.GetMethod(nameof(Action.Invoke))!.GetParameters().Select(each => Expression.Parameter(each.ParameterType)).ToList();
+        var parameters = type.GetMethod(nameof(Action.Invoke))!.GetParameters()
+            .Select(each => Expression.Parameter(each.ParameterType)).ToList();
         var routine = Expression.Property(Expression.Property(parameters[1], "Notice"), "Routine");
         var handler = Expression.Lambda(type, Expression.Invoke(Expression.Constant(onNotice), routine), parameters).Compile();
         return open =>

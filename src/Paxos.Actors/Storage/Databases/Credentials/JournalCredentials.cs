@@ -92,7 +92,8 @@ internal sealed class JournalCredentials
         // A driver would hide the reason behind a message of its own, and would count the wait against its timeout.
         if (expiring is not null && (!expiring.IsKnown || pool.AlwaysLogsIn))
             _ = expiring.Get(MaxAgeAtLogin);
-        var (current, old) = pool.SwitchTo(login.User, asksAtLogin ? null : expiring?.Get(MaxAgeInString, isForLogin: false) ?? login.Password);
+        var (current, old) = pool.SwitchTo(
+            login.User, asksAtLogin ? null : expiring?.Get(MaxAgeInString, isForLogin: false) ?? login.Password);
         if (old is not null)
             Clear(closed, old);
         closed.ConnectionString = current;
