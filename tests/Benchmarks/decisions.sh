@@ -84,7 +84,7 @@ measure_backup() {
 measure_restore() {
   local began command_ms ids=(restored)
   began=$(now_ms)
-  "${paxos[@]}" restore "$work/backup" --id restored --data "$work/restored" >/dev/null
+  "${paxos[@]}" restore "$work/backup" --replace --id restored --data "$work/restored" >/dev/null
   command_ms=$(($(now_ms) - began))
   start restored
   until_ready restored
@@ -173,7 +173,7 @@ measure_kept() {
   stored=${stored%.*}
   "${paxos[@]}" backup "$work/backup" --endpoints "$(endpoints a)" >/dev/null
   report "decisions.db $(largest database_bytes) bytes, backup $(wc -c <"$work/backup") bytes"
-  "${paxos[@]}" restore "$work/backup" --id restored --data "$work/restored" >/dev/null
+  "${paxos[@]}" restore "$work/backup" --replace --id restored --data "$work/restored" >/dev/null
   report "a store with only these decisions $(wc -c <"$work/restored/decisions.db") bytes"
   rm -r "$work/backup" "$work/restored"
   measure_change add d

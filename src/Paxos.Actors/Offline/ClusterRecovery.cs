@@ -1,5 +1,6 @@
 using Paxos.Actors.Backups;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Leases;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
@@ -21,11 +22,12 @@ internal static class ClusterRecovery
     /// <param name="survivor">The data directory of the old node. It does not change.</param>
     /// <param name="directory">The data directory of the new node. It does not exist or is empty, and stays so if an exception is thrown.</param>
     /// <param name="node">The name of the new cluster's first node. Null: the name of the old node.</param>
-    /// <param name="cluster">The name of the new cluster. Null: the old name.</param>
+    /// <param name="cluster">A new name for the cluster. It is required, except with <see cref="RestoreOptions.Replace"/>.</param>
     /// <param name="isPartial">True: go on without the parts that are damaged.</param>
     /// <param name="leavesUndecided">True: the <see cref="OfflineNode.UnsureDecisions"/> are left out.</param>
     /// <param name="database">The journal of the old node, if it is in a database. It does not change.</param>
     /// <param name="platform">Null: the real one.</param>
+    /// <exception cref="ArgumentException">The options or the name do not fit the old data.</exception>
     /// <exception cref="PaxosConfigurationException">The directory of the old node cannot be used.</exception>
     /// <exception cref="InvalidDataException">A part of the old node's data is damaged.</exception>
     /// <exception cref="IOException">A file cannot be read or written, or the new directory is not empty.</exception>
@@ -41,7 +43,8 @@ internal static class ClusterRecovery
         JournalDatabase? database = null,
         CancellationToken ct = default)
     {
-        options?.Check();
+        options ??= new RestoreOptions();
+        options.Check(cluster);
         if (IsInside(directory, survivor))
             throw new IOException($"{directory} is inside the directory of the old node, which must stay as it is. Choose another directory.");
         platform ??= Platform.Real;
@@ -60,25 +63,30 @@ internal static class ClusterRecovery
             if (!isPartial && old.Problems.Any(problem => problem.Loses is not null))
                 throw new InvalidDataException(TextOfDamage(old));
             recovered = old;
-            var (name, first) = (cluster ?? old.Identity.Cluster, node ?? old.Identity.Node);
-            var succession = (options ?? new RestoreOptions()).After(old.Succession, platform.Time);
-            CopyAssumedSettings(survivor, unfinished);
-            await Task.Run(() => Write(platform, old, unfinished, name, first, succession, ct), ct).ConfigureAwait(false);
-            var decisions = old.Decisions?.Read(withOpen: !leavesUndecided || old.UnsureDecisions.Count == 0) ?? [];
+            var (name, id) = options.Identify(cluster, old.Identity.Cluster, old.Members?.ClusterId ?? 0, platform.Random);
+            if (options.Grace is null && old.Logs.FirstOrDefault(log => log.Group.ToString() == LeaseGroup.Name) is { } leases)
+            {
+                using var snapshot = leases.Snapshot is { Path: var path } ? new SnapshotReader(SnapshotFiles.Open(path)) : null;
+                OldLocks.CheckDefaultGrace(snapshot, leases.Entries);
+            }
+            var (first, succession) = (node ?? old.Identity.Node, options.After(old.Succession, platform.Time));
             var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members)
             {
-                ClusterId = old.Members?.ClusterId ?? 0,
+                ClusterId = id,
                 Retired = old.Decisions?.Store.Retired ?? default,
             };
+            CopyAssumedSettings(survivor, unfinished);
+            await Task.Run(() => Write(platform, old, unfinished, start, ct), ct).ConfigureAwait(false);
+            var decisions = old.Decisions?.Read(withOpen: !leavesUndecided || old.UnsureDecisions.Count == 0) ?? [];
             await NewCluster.FormAsync(platform, unfinished, start, decisions, ct).ConfigureAwait(false);
             Directory.Delete(scratch, recursive: true);
         }).ConfigureAwait(false);
         return recovered!;
     }
 
-    private static void Write(
-        Platform platform, OfflineNode old, string directory, string cluster, NodeId node, Succession succession, CancellationToken ct)
+    private static void Write(Platform platform, OfflineNode old, string directory, ClusterStart start, CancellationToken ct)
     {
+        var (cluster, node) = (start.Cluster, start.Node);
         Identity identity;
         string journal;
         using (var data = DataDirectory.Open(
@@ -94,8 +102,8 @@ internal static class ClusterRecovery
                 Copy(snapshot, Path.Combine(directory, DataDirectory.Snapshots), cluster, platform.Time);
             var first = new Configuration(Configuration.FirstEpoch, [identity.Member], [])
             {
-                Succession = succession,
-                ClusterId = old.Members?.ClusterId ?? 0,
+                Succession = start.Succession,
+                ClusterId = start.ClusterId,
                 HasStore = true,
             };
             var protocol = log.Protocol;

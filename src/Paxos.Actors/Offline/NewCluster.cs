@@ -20,7 +20,7 @@ namespace Paxos.Actors;
 internal sealed record ClusterStart(
     string Cluster, NodeId Node, string Protocol, KeyLayout RegisterGroups, Succession Succession, Configuration? Old)
 {
-    /// <summary>The <see cref="Lineage.Id"/> of the old cluster.</summary>
+    /// <summary>The <see cref="Lineage.Id"/> of the new cluster.</summary>
     public ulong ClusterId { get; init; }
 
     /// <summary>The names that stay retired.</summary>

@@ -1,4 +1,6 @@
 using Paxos.Actors.Backups;
+using Paxos.Actors.Leases;
+using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
@@ -33,23 +35,28 @@ public static class PaxosBackup
         }
     }
 
+    /// <summary>Restores a backup as a cluster of another name, which is unrelated to the old one. Use this to test a backup.</summary>
+    /// <inheritdoc cref="RestoreAsync(string, string, RestoreOptions, NodeId, string, string, CancellationToken)"/>
+    public static Task<BackupSummary> RestoreAsync(
+        string file, string directory, NodeId node, string cluster, string? protocol = null, CancellationToken ct = default) =>
+        RestoreAsync(file, directory, new RestoreOptions(), node, cluster, protocol, ct);
+
     /// <summary>
     /// Makes the data directory of the first node of a new cluster. The node is the only member, so start it, start the others with
     /// <c>paxos.join = on</c>, and add them. Nodes of the old cluster do not take part in the new one.
     /// </summary>
     /// <param name="directory">A directory that is empty or does not exist. It stays as it is if an exception is thrown.</param>
-    /// <param name="cluster">The name of the new cluster. Null: the name of the old one.</param>
+    /// <param name="cluster">A new name for the cluster. It is required, except with <see cref="RestoreOptions.Replace"/>.</param>
     /// <param name="protocol">paxos or raft. Null: the protocol of the old cluster.</param>
+    /// <exception cref="ArgumentException">
+    /// The call has neither a new name nor <see cref="RestoreOptions.Replace"/>, or both. Or an option is out of range, or a lock in the
+    /// backup needs an explicit <see cref="RestoreOptions.Grace"/>.
+    /// </exception>
     /// <exception cref="InvalidDataException">The backup is damaged, incomplete, or of a newer version.</exception>
     /// <exception cref="IOException">A file cannot be read or written, or the directory is not empty.</exception>
     public static Task<BackupSummary> RestoreAsync(
-        string file, string directory, NodeId node, string? cluster = null, string? protocol = null, CancellationToken ct = default) =>
-        RestoreAsync(file, directory, new RestoreOptions(), node, cluster, protocol, ct);
-
-    /// <inheritdoc cref="RestoreAsync(string, string, NodeId, string, string, CancellationToken)"/>
-    /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
-    public static Task<BackupSummary> RestoreAsync(
-        string file, string directory, RestoreOptions options, NodeId node, string? cluster = null, string? protocol = null, CancellationToken ct = default) =>
+        string file, string directory, RestoreOptions options, NodeId node, string? cluster = null, string? protocol = null,
+        CancellationToken ct = default) =>
         RestoreAsync(Platform.Real, file, directory, options, node, cluster, protocol, ct);
 
     internal static async Task<BackupSummary> RestoreAsync(
@@ -66,17 +73,23 @@ public static class PaxosBackup
         Platform platform, Stream stream, string file, string directory, RestoreOptions options, NodeId node, string? cluster,
         string? protocol, CancellationToken ct)
     {
+        options.Check(cluster);
         var summary = Check(stream, file, ct);
         using var backup = BackupFile.Open(stream);
         var contents = backup.Contents;
-        var name = cluster ?? contents.Cluster;
         var old = StateOf(backup, file);
+        var members = old.Configurations.LastOrDefault()?.Configuration;
+        var (name, id) = options.Identify(cluster, contents.Cluster, backup.ClusterId ?? members?.ClusterId ?? 0, platform.Random);
+        if (options.Grace is null && contents.Groups.Contains(LeaseGroup.Name))
+        {
+            using var leases = backup.OpenGroup(LeaseGroup.Name);
+            OldLocks.CheckDefaultGrace(leases, entries: []);
+        }
         var succession = options.After(old.Succession, platform.Time);
-        var start = new ClusterStart(
-            name, node, protocol ?? contents.Protocol, contents.RegisterGroups, succession, old.Configurations.LastOrDefault()?.Configuration)
+        var start = new ClusterStart(name, node, protocol ?? contents.Protocol, contents.RegisterGroups, succession, members)
         {
             Retired = backup.Retired,
-            ClusterId = backup.ClusterId ?? old.Configurations.LastOrDefault()?.Configuration.ClusterId ?? 0,
+            ClusterId = id,
         };
         await NewDirectory.FillAsync(
             directory,

@@ -28,6 +28,12 @@ internal sealed class LeaseMachine : IStateMachine
 
     public long SizeBytes { get; private set; }
 
+    /// <summary>The lease and the timeout of the holder or waiter with the longest timeout, among those that can renew.</summary>
+    public (string Name, ulong TimeoutMs)? LongestClaim =>
+        claims.Values.Where(claim => claim.Ticket > revokedThrough).MaxBy(claim => (claim.TimeoutMs, claim.Ticket)) is { } longest
+            ? (longest.Name, longest.TimeoutMs)
+            : null;
+
     private ulong NextExpiryMs => byDue.Count == 0 ? ulong.MaxValue : byDue.Min.DueMs;
 
     private bool IsInGrace => graceUntilMs > 0;

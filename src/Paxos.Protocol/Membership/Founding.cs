@@ -18,7 +18,7 @@ namespace Paxos.Protocol;
 /// </remarks>
 /// <param name="settings">The members that the settings name. Their incarnations are unknown.</param>
 /// <param name="succession">For the genesis of a cluster that begins with the data of another one.</param>
-/// <param name="inheritedId">The <see cref="Lineage.Id"/> of that cluster.</param>
+/// <param name="inheritedId">The <see cref="Lineage.Id"/> that goes with the succession.</param>
 internal sealed class Founding(Identity self, Configuration settings, Succession succession, ulong inheritedId)
 {
     private readonly RefusalText text = new(self);

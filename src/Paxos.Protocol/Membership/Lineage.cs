@@ -1,7 +1,7 @@
 namespace Paxos.Protocol;
 
 /// <summary>Says which clusters descend from one founding, and in which order. Only a later cluster of its lineage stops a node.</summary>
-/// <param name="Id">Drawn at the founding, and kept by each restore and recovery. 0: an earlier version has recorded none.</param>
+/// <param name="Id">Drawn at the founding, and kept by a cluster that replaces it. 0: an earlier version has recorded none.</param>
 /// <param name="Floor">See <see cref="Succession.Floor"/>. 0: the cluster began empty.</param>
 internal readonly record struct Lineage(ulong Id, ulong Floor)
 {

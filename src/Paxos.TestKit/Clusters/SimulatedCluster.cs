@@ -345,11 +345,14 @@ public sealed class SimulatedCluster : IAsyncDisposable
     }
 
     /// <summary>Restores a backup into the empty directory of a node that is down. See <see cref="PaxosBackup"/>.</summary>
-    public Task<BackupSummary> RestoreAsync(string file, string node, RestoreOptions? options = null, string? clusterName = null, string? protocol = null) =>
+    /// <param name="clusterName">Null: the new cluster replaces the old one, as with <see cref="RestoreOptions.Replace"/>.</param>
+    public Task<BackupSummary> RestoreAsync(
+        string file, string node, RestoreOptions? options = null, string? clusterName = null, string? protocol = null) =>
         PaxosBackup.RestoreAsync(
-            cluster.CommandOn(Stopped(Node(node))), file, Node(node).Disk!.DataDirectory, options ?? new RestoreOptions(), new NodeId(node), clusterName, protocol, default);
+            CommandOn(node), file, Node(node).Disk!.DataDirectory,
+            clusterName is null ? Replacing(options) : options ?? new RestoreOptions(), new NodeId(node), clusterName, protocol, default);
 
-    /// <summary>Begins a new cluster in the empty directory of a node that is down, as <c>paxos recover</c> does.</summary>
+    /// <summary>Begins a new cluster in the empty directory of a node that is down, as <c>paxos recover --replace</c> does.</summary>
     /// <param name="survivor">The data directory of a node of the old cluster, which is down.</param>
     public Task RecoverAsync(string survivor, string node, RestoreOptions? options = null) =>
         RecoverAndReportAsync(survivor, node, options);
@@ -361,8 +364,14 @@ public sealed class SimulatedCluster : IAsyncDisposable
     internal Task<OfflineNode> RecoverAndReportAsync(
         string survivor, string node, RestoreOptions? options = null, bool leavesUndecided = false, bool isPartial = false) =>
         ClusterRecovery.RunAsync(
-            survivor, Node(node).Disk!.DataDirectory, new NodeId(node), isPartial: isPartial, options: options,
-            platform: cluster.CommandOn(Stopped(Node(node))), leavesUndecided: leavesUndecided);
+            survivor, Node(node).Disk!.DataDirectory, new NodeId(node), isPartial: isPartial, options: Replacing(options),
+            platform: CommandOn(node), leavesUndecided: leavesUndecided);
+
+    /// <summary>Returns the platform for an offline command on the machine of a node that is down.</summary>
+    internal Actors.Platforms.Platform CommandOn(string node) => cluster.CommandOn(Stopped(Node(node)));
+
+    // A simulated cluster reaches no other one, so it cannot stop production.
+    private static RestoreOptions Replacing(RestoreOptions? options) => (options ?? new RestoreOptions()) with { Replace = true };
 
     /// <inheritdoc cref="PaxosCluster.Record"/>
     public RecordedRegisters Record(string node) => History.Record(this[node].Registers, node);

@@ -74,10 +74,10 @@ done
 stop
 
 for pattern in '*.snapshot.new' '*/restored/unfinished' '*/restored' "$work"; do
-  is_refused "$pattern" restore good.backup --id a --data restored && [[ ! -e restored ]]
+  is_refused "$pattern" restore good.backup --replace --id a --data restored && [[ ! -e restored ]]
   judge "a restore counts as done although $pattern is not synced" $?
 done
-is_refused '*/recovered/identity.new' recover data --data recovered && [[ ! -e recovered ]]
+is_refused '*/recovered/identity.new' recover data --replace --data recovered && [[ ! -e recovered ]]
 judge "a recovery counts as done although its identity is not synced" $?
 
 echo "$passed passed, $failed failed"

@@ -12,7 +12,7 @@ from pages import Command
 from terminal import Terminal
 
 SETTINGS = '/etc/paxos/node.conf'
-RESTORE_AS_USER = 'runuser -u paxos -- /opt/paxos/paxos restore'
+RESTORE_AS_USER = 'runuser -u paxos -- /opt/paxos/paxos restore --replace'
 
 
 def follow(account: Account, terminal: Terminal) -> None:

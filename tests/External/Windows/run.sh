@@ -86,11 +86,11 @@ check "no snapshot has failed" has_no_failures a b c
 check "backup" paxos backup 'my copy.backup' --endpoints "${url[a]}"
 check "a command runs under a lock" prints locked lock job --endpoints "${url[a]}" --timeout 60 -- cmd /c echo locked
 crash a b c
-check "restore" paxos restore 'my copy.backup' --id a --data restored
+check "restore" paxos restore 'my copy.backup' --replace --id a --data restored
 check "the restored node serves" serves_alone restored
 mkdir recovered
 check "doctor" paxos doctor c
-check "recovery into an empty directory" paxos recover c --id a --data recovered
+check "recovery into an empty directory" paxos recover c --replace --id a --data recovered
 check "the recovered node serves" serves_alone recovered
 
 wine "$program" up --data 'quick start' --http-port 21710 >up.log 2>&1 </dev/null &

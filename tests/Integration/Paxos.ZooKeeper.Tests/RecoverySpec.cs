@@ -45,7 +45,7 @@ public sealed class RecoverySpec
         await cluster.StopAsync("a");
 
         var recovered = $"{cluster.DirectoryOf("a")}-new";
-        await ClusterRecovery.RunAsync(cluster.DirectoryOf("a"), recovered);
+        await ClusterRecovery.RunAsync(cluster.DirectoryOf("a"), recovered, options: new() { Replace = true });
         Directory.Delete(cluster.DirectoryOf("a"), recursive: true);
         Directory.Move(recovered, cluster.DirectoryOf("a"));
         await cluster.RestartAsync("a");

@@ -14,7 +14,7 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
         set -eo pipefail
         exits() { local code=0; "${@:2}" || code=$?; [[ $code == "$1" ]]; }
         backup() { paxos backup --endpoints "$GOOD" "$@"; }
-        restore() { paxos restore --id a --data data "$@"; }
+        restore() { paxos restore --replace --id a --data data "$@"; }
         stall() { paxos backup --endpoints "$STALLING" "$@" & stalled=$!; until [[ -e ../stalled ]]; do sleep 0.05; done; }
         drafts() { find . -name '*.part' "$@" | wc -l; }
         trap 'kill -9 $(jobs -p) 2>/dev/null || true' EXIT
@@ -58,7 +58,7 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
     [Theory]
     [Trait("Tier", "ci")]
     [InlineData("backup", "-")]
-    [InlineData("restore", "-", "--id", "a", "--data", "no-such-folder")]
+    [InlineData("restore", "-", "--replace", "--id", "a", "--data", "no-such-folder")]
     public async Task A_terminal_is_refused(params string[] words)
     {
         var run = await CommandLineRun.Of(process => process with { IsInputTerminal = true, IsOutputTerminal = true }, words);
@@ -74,7 +74,7 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
         {
             var run = await CommandLineRun.Of(
                 process => process with { OpenInput = () => new MemoryStream(Released, 0, length) },
-                ["restore", "-", "--id", "a", "--data", directory["data"]]);
+                ["restore", "-", "--replace", "--id", "a", "--data", directory["data"]]);
             Assert.Equal(1, run.ExitCode);
             Assert.Contains(length == 0 ? "it is empty" : "it is cut off", run.Error);
             Assert.False(Path.Exists(directory["data"]));

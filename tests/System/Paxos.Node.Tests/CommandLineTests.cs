@@ -105,6 +105,8 @@ public sealed class CommandLineTests
     [InlineData("FILE: '.' is a directory", "backup", ".")]
     [InlineData("--save: there is no directory 'no-such-folder'", "users", "add", "ann", "--read", "a", "--save", "no-such-folder/x")]
     [InlineData("--svg: there is no directory 'no-such-folder'", "scenario", "5", "--svg", "no-such-folder/x.svg")]
+    [InlineData("--cluster NEW-NAME. To stop the old cluster", "restore", "-", "--id", "a", "--data", "new")]
+    [InlineData("--cluster NEW-NAME. To stop the old cluster", "recover", ".", "--data", "new")]
     [InlineData("--data: the path is empty", "restore", "x", "--id", "a", "--data", "")]
     [InlineData("there is no script for 'fish'", "completion", "fish")]
     public async Task A_mistake_is_named_and_ends_with_exit_code_2(string says, params string[] args)

@@ -103,7 +103,7 @@ public sealed class DoctorTests : IDisposable
     {
         Assert.Equal(2, (await CommandLineRun.Of("doctor", Data)).ExitCode);
         Directory.CreateDirectory(Data);
-        foreach (var command in (string[][])[["doctor", Data], ["recover", Data, "--data", parent["new"]]])
+        foreach (var command in (string[][])[["doctor", Data], ["recover", Data, "--replace", "--data", parent["new"]]])
         {
             var run = await CommandLineRun.Of(command);
             Assert.Equal(1, run.ExitCode);
@@ -134,7 +134,7 @@ public sealed class DoctorTests : IDisposable
             await SucceedAsync("journal", "move", Data, "--to", target);
             await SucceedAsync("doctor", Data);
         }
-        await SucceedAsync("recover", Data, "--data", parent["new"], "--grace", "0");
+        await SucceedAsync("recover", Data, "--replace", "--data", parent["new"], "--grace", "0");
         Assert.Contains("Decisions    1", await SucceedAsync("doctor", parent["new"]));
     }
 }

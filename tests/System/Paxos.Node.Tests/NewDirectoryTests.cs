@@ -41,14 +41,14 @@ public sealed class NewDirectoryTests : IAsyncLifetime, IDisposable
     public async Task An_interrupted_attempt_starts_no_node_and_can_be_repeated()
     {
         await RecoverAsync(Target);
-        Assert.Contains("is not empty", (await CommandLineRun.Of("recover", Old, "--data", Target)).Error);
+        Assert.Contains("is not empty", (await CommandLineRun.Of("recover", Old, "--replace", "--data", Target)).Error);
 
         await File.WriteAllTextAsync(Path.Combine(Target, "unfinished"), "");
         var refusal = Assert.Throws<PaxosConfigurationException>(() => DataDirectory.Open(Target, "shop", new NodeId("a"), bootstrap: true));
         Assert.Contains("was interrupted", refusal.Message);
 
         await File.WriteAllTextAsync(Path.Combine(Target, "notes.txt"), "mine");
-        Assert.Contains("it has 'notes.txt'", (await CommandLineRun.Of("recover", Old, "--data", Target)).Error);
+        Assert.Contains("it has 'notes.txt'", (await CommandLineRun.Of("recover", Old, "--replace", "--data", Target)).Error);
         File.Delete(Path.Combine(Target, "notes.txt"));
         await RecoverAsync(Target);
     }
@@ -76,14 +76,15 @@ public sealed class NewDirectoryTests : IAsyncLifetime, IDisposable
     public async Task A_link_stays_a_link_and_must_not_lead_into_the_old_directory()
     {
         Directory.CreateSymbolicLink(Target, PathOf("large"));
-        Assert.Contains("is a link to", (await CommandLineRun.Of("recover", Old, "--data", Target)).Error);
+        Assert.Contains("is a link to", (await CommandLineRun.Of("recover", Old, "--replace", "--data", Target)).Error);
         Directory.CreateDirectory(PathOf("large"));
         await RecoverAsync(Target);
         Assert.NotNull(new DirectoryInfo(Target).LinkTarget);
         Assert.True(File.Exists(Path.Combine(PathOf("large"), DataDirectory.IdentityName)));
 
         Directory.CreateSymbolicLink(PathOf("back"), Old);
-        Assert.Contains("is inside", (await CommandLineRun.Of("recover", Old, "--data", Path.Combine(PathOf("back"), "new"))).Error);
+        Assert.Contains(
+            "is inside", (await CommandLineRun.Of("recover", Old, "--replace", "--data", Path.Combine(PathOf("back"), "new"))).Error);
     }
 
     [UnixFact]
@@ -104,7 +105,7 @@ public sealed class NewDirectoryTests : IAsyncLifetime, IDisposable
 
     private async Task RecoverAsync(string directory)
     {
-        foreach (var command in (string[][])[["recover", Old, "--data", directory], ["doctor", directory]])
+        foreach (var command in (string[][])[["recover", Old, "--replace", "--data", directory], ["doctor", directory]])
         {
             var run = await CommandLineRun.Of(command);
             Assert.True(run.ExitCode == 0, run.Output + run.Error);

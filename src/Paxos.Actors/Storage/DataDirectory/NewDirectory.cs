@@ -72,8 +72,9 @@ internal static class NewDirectory
             // This fails unless the directory is empty.
             if (isNew)
                 CleanUp.Try(() => Directory.Delete(target));
+            // .NET reports a file that is too large as an argument out of range.
             if (e is IOException or UnauthorizedAccessException or InvalidDataException or PaxosConfigurationException
-                or OperationCanceledException)
+                or OperationCanceledException or (ArgumentException and not ArgumentOutOfRangeException))
             {
                 throw;
             }

@@ -60,7 +60,7 @@ internal sealed class ProtocolsFile(string directory, DurableFile files)
             $"The log of group '{group}' is to use {wanted} ({setting}), but this node's data was made with {made} (file {path}). Nothing was "
             + $"changed. Start the node with {made} again (--protocol {made}). To change the protocol, first stop the clients, "
             + "because a backup lacks all later writes. Then run 'paxos backup', stop the nodes, keep their data directories, and begin "
-            + "a new cluster in new directories with 'paxos restore --protocol'.");
+            + "a new cluster in new directories with 'paxos restore --replace --protocol'.");
     }
 
     private static byte[] Encode(IReadOnlyDictionary<string, string> protocols)

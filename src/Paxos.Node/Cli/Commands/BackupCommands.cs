@@ -40,19 +40,18 @@ internal static class BackupCommands
         var file = new StreamArgument("FILE") { Description = "A file that 'paxos backup' has made, or - for the standard input" };
         var id = new Option<string>("--id") { Description = "Id of the new cluster's first node", HelpName = "ID", Required = true };
         var data = new PathOption("--data") { Description = "New directory for the node's data", HelpName = "DIR", Required = true };
-        var cluster = new Option<string?>("--cluster") { Description = "Name of the new cluster [default: the old name]", HelpName = "NAME" };
         var protocol = ProtocolOption.Create(" [default: as before]");
         var config = new JournalOption("The new node's settings, to put its journal into their database, which must be empty");
         var succession = new SuccessionOptions();
         var command = new Command("restore", "Make the first node of a new cluster from a backup")
         {
-            file, id, data, cluster, protocol, config.Option, succession.Grace, succession.Floor,
+            file, id, data, succession.Cluster, succession.Replace, protocol, config.Option, succession.Grace, succession.Floor,
         };
         command.SetAction((parsed, ct) => RestoreAsync(
             file.ReadPath(parsed),
             parsed.GetRequiredValue(id),
             parsed.GetRequiredValue(data),
-            parsed.GetValue(cluster),
+            parsed.GetValue(succession.Cluster),
             parsed.GetValue(protocol),
             succession.Read(parsed),
             config.Read(parsed),
@@ -125,11 +124,15 @@ internal static class BackupCommands
                 Platform.Real, backup, file ?? "on the standard input", data, options, new NodeId(id), cluster, protocol, ct);
             await console.Output.WriteLineAsync($"{data} has {Describe(summary)}.");
             await WarnAsync(summary, console.Error);
-            await console.Output.WriteLineAsync(SuccessionOptions.Describe(options));
+            await console.Output.WriteLineAsync(SuccessionOptions.Describe(options, cluster));
             if (database is not null)
                 await console.Output.WriteLineAsync(MoveJournal(data, database));
             await console.Output.WriteLineAsync(RecoverCommand.NextStep(new NodeId(id)));
             return ExitCode.Done;
+        }
+        catch (ArgumentException e)
+        {
+            throw SuccessionOptions.Refusal(e);
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException or PaxosConfigurationException)
         {

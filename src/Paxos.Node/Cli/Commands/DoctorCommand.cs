@@ -15,7 +15,7 @@ namespace Paxos.Node.Commands;
 internal static class DoctorCommand
 {
     private const string Elsewhere = "elsewhere";
-    private const string BackupHint = " To check a backup, restore it to a new directory with 'paxos restore'.";
+    private const string BackupHint = " To check a backup, restore it to a new directory with 'paxos restore --cluster trial'.";
 
     private static readonly string[] Heading = ["GROUP", "PROTOCOL", "SNAPSHOTS", "SLOT", "BALLOT/TERM", "LAST WRITE"];
 

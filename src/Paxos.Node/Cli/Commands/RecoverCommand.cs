@@ -15,7 +15,6 @@ internal static class RecoverCommand
         var directory = new PathArgument("DIRECTORY") { Description = "Data directory of a node that is left of the old cluster. It stays as it is" };
         var data = new PathOption("--data") { Description = "New directory for the new cluster's first node", HelpName = "DIR", Required = true };
         var id = new Option<string?>("--id") { Description = "Id of that node [default: the id of the old node]", HelpName = "ID" };
-        var cluster = new Option<string?>("--cluster") { Description = "Name of the new cluster [default: the old name]", HelpName = "NAME" };
         var partial = new Option<bool>("--partial") { Description = "Go on without the parts of the directory that are damaged" };
         var undecided = new Option<bool>("--leave-undecided")
         {
@@ -25,7 +24,8 @@ internal static class RecoverCommand
         var succession = new SuccessionOptions();
         var command = new Command("recover", "Begin a new cluster with the data of one node, when the majority of the disks is lost")
         {
-            directory, data, id, cluster, partial, undecided, config.Option, succession.Grace, succession.Floor,
+            directory, data, id, succession.Cluster, succession.Replace, partial, undecided, config.Option,
+            succession.Grace, succession.Floor,
         };
         command.SetAction(async (parsed, ct) =>
         {
@@ -37,14 +37,15 @@ internal static class RecoverCommand
                 throw new UsageException($"there is no directory {from}.");
             var node = parsed.GetValue(id) is { } chosen ? new NodeId(chosen) : (NodeId?)null;
             var (options, leavesUndecided) = (succession.Read(parsed), parsed.GetValue(undecided));
+            var cluster = parsed.GetValue(succession.Cluster);
             using var database = config.Read(parsed);
             try
             {
                 console.Progress.Show($"recovering from {from}");
                 var old = await ClusterRecovery.RunAsync(
-                    from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), options,
+                    from, to, node, cluster, parsed.GetValue(partial), options,
                     platform: null, leavesUndecided, database, ct);
-                var lines = Statement(old, to, leavesUndecided).Append(SuccessionOptions.Describe(options));
+                var lines = Statement(old, to, leavesUndecided).Append(SuccessionOptions.Describe(options, cluster));
                 if (database is not null)
                 {
                     lines = lines.Append(
@@ -54,6 +55,10 @@ internal static class RecoverCommand
                 foreach (var line in lines.Append(NextStep(node ?? old.Identity.Node)))
                     await console.Output.WriteLineAsync(line);
                 return ExitCode.Done;
+            }
+            catch (ArgumentException e)
+            {
+                throw SuccessionOptions.Refusal(e);
             }
             catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException or PaxosConfigurationException)
             {

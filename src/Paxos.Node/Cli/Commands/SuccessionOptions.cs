@@ -7,10 +7,22 @@ namespace Paxos.Node.Commands;
 /// <summary>The options that <c>paxos restore</c> and <c>paxos recover</c> share.</summary>
 internal sealed class SuccessionOptions
 {
-    private static readonly TimeSpan DefaultGrace = new RestoreOptions().Grace;
+    public Option<string?> Cluster { get; } = new("--cluster")
+    {
+        Description = "Give the new cluster another name, as for a test. The old cluster and its clients ignore it",
+        HelpName = "NAME",
+    };
+
+    public Option<bool> Replace { get; } = new("--replace")
+    {
+        Description = "Keep the name, and take the place of the old cluster, whose nodes stop. This or --cluster is required",
+    };
 
     public DurationOption Grace { get; } = new(
-        "--grace", $"Time after the start in which no lock is granted [default: {DefaultGrace.TotalSeconds}s]", TimeSpan.Zero, TimeSpan.FromDays(1));
+        "--grace",
+        $"Time after the start in which no lock is granted [default: {RestoreOptions.DefaultGrace.TotalSeconds}s, if no lock lasts longer]",
+        TimeSpan.Zero,
+        TimeSpan.FromDays(1));
 
     public Option<string?> Floor { get; } = new("--floor")
     {
@@ -18,17 +30,31 @@ internal sealed class SuccessionOptions
         HelpName = "N",
     };
 
-    /// <exception cref="UsageException">The floor is not a number in range.</exception>
+    /// <exception cref="UsageException">The floor is not a number in range, or the user has not chosen the kind of cluster.</exception>
     public RestoreOptions Read(ParseResult parsed)
     {
         var text = parsed.GetValue(Floor) ?? "0";
         if (TypedNumber.Parse(text) is not { } floor || floor > RestoreOptions.MaxFloor)
             throw new UsageException($"--floor: '{text}' is no whole number from 0 to {RestoreOptions.MaxFloor}.");
-        return new RestoreOptions { Grace = parsed.GetValue(Grace) ?? DefaultGrace, Floor = floor };
+        var options = new RestoreOptions { Replace = parsed.GetValue(Replace), Grace = parsed.GetValue(Grace), Floor = floor };
+        try
+        {
+            // Before the command has consumed its standard input.
+            options.Check(parsed.GetValue(Cluster));
+            return options;
+        }
+        catch (ArgumentException e)
+        {
+            throw Refusal(e);
+        }
     }
 
-    /// <summary>Tells the operator what the clients of the old cluster will see.</summary>
-    public static string Describe(RestoreOptions options) => string.Create(
+    /// <summary>Returns the error for options that do not fit the old data.</summary>
+    public static UsageException Refusal(ArgumentException e) => new(Printable.Line(e.Message));
+
+    /// <summary>Tells the operator what the new cluster means for the old one and its clients.</summary>
+    public static string Describe(RestoreOptions options, string? cluster) => string.Create(
         CultureInfo.InvariantCulture,
-        $"All sessions, locks and leases of the old cluster end. The new one grants no lock in its first {options.Grace.TotalSeconds} s (--grace).");
+        $"{(options.Replace ? "The new cluster stops the nodes of the old one" : $"The new cluster needs paxos.cluster = {cluster}")}. "
+        + $"It ends the old sessions, locks and leases, and grants no lock in its first {options.GraceInForce.TotalSeconds} s (--grace).");
 }

@@ -9,7 +9,7 @@ namespace Paxos.TestKit.Campaign;
 /// <summary>Takes backups, and begins a new cluster after all nodes of the old one were lost.</summary>
 internal sealed class Disasters(World world, Site site, Workloads workloads, UnreliableNetwork network)
 {
-    private static readonly RestoreOptions Options = new() { Grace = Locks.LongestTimeout + TimeSpan.FromSeconds(1) };
+    private static readonly RestoreOptions Options = new() { Replace = true, Grace = Locks.LongestTimeout + TimeSpan.FromSeconds(1) };
 
     private (string File, TimeSpan Began)? backup;
     private IReadOnlyList<Server> ancestors = [];

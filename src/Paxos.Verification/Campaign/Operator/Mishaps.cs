@@ -112,7 +112,8 @@ internal sealed class Mishaps(World world, Site site, Fleet fleet)
         await site.Cluster.StopAsync(stale.Machine);
         var lost = stale.Machine.Disk!.DataDirectory;
         stale.Machine.Disk = site.Cluster.NewDisk();
-        await ClusterRecovery.RunAsync(lost, stale.Machine.Disk.DataDirectory, platform: site.Cluster.CommandOn(stale.Machine));
+        await ClusterRecovery.RunAsync(
+            lost, stale.Machine.Disk.DataDirectory, options: new() { Replace = true }, platform: site.Cluster.CommandOn(stale.Machine));
         stale.Settings = Fleet.Healing + Site.MembersSetting(site.Members.Select(member => member.Name));
         await site.StartAsync(stale);
         await world.ProgressAsync(

@@ -93,7 +93,7 @@ public sealed class BackupSpec : IDisposable
         foreach (var length in (int[])[0, 1, whole.Length / 2, whole.Length - 1])
         {
             await File.WriteAllBytesAsync(file, whole[..length]);
-            await Assert.ThrowsAsync<InvalidDataException>(() => PaxosBackup.RestoreAsync(file, unused, A));
+            await Assert.ThrowsAsync<InvalidDataException>(() => PaxosBackup.RestoreAsync(file, unused, A, "trial"));
         }
         for (var position = 0; position < whole.Length; position += 7)
         {
@@ -112,7 +112,7 @@ public sealed class BackupSpec : IDisposable
         Assert.False(Directory.Exists(unused));
 
         await File.WriteAllBytesAsync(file, whole);
-        var refused = await Assert.ThrowsAsync<IOException>(() => PaxosBackup.RestoreAsync(file, cluster.DirectoryOf("a"), A));
+        var refused = await Assert.ThrowsAsync<IOException>(() => PaxosBackup.RestoreAsync(file, cluster.DirectoryOf("a"), A, "trial"));
         Assert.Contains("is not empty", refused.Message, StringComparison.Ordinal);
     });
 

@@ -104,7 +104,7 @@ public sealed class RecoverySpec
         Assert.Contains("in use", inUse.Message, StringComparison.Ordinal);
         await cluster.CrashAsync("a");
         var inside = await Assert.ThrowsAsync<IOException>(
-            () => ClusterRecovery.RunAsync(cluster.DirectoryOf("a"), Path.Combine(cluster.DirectoryOf("a"), "new")));
+            () => ClusterRecovery.RunAsync(cluster.DirectoryOf("a"), Path.Combine(cluster.DirectoryOf("a"), "new"), cluster: "trial"));
         Assert.Contains("must stay as it is", inside.Message, StringComparison.Ordinal);
         Directory.CreateDirectory(next.DirectoryOf("b"));
         File.WriteAllText(Path.Combine(next.DirectoryOf("b"), "notes"), "");

@@ -50,7 +50,7 @@ public sealed class ProtocolsSpec
         await old["b"].StateMachine<int, int>("sum").ApplyAsync(2);
         var names = await old.DecideManyAsync(3);
         var refused = Assert.Throws<PaxosConfigurationException>(() => old.Start("c", $"paxos.protocol = {to}"));
-        Assert.Matches("first stop the clients.*'paxos backup'.*'paxos restore --protocol'", refused.Message);
+        Assert.Matches("first stop the clients.*'paxos backup'.*'paxos restore --replace --protocol'", refused.Message);
 
         await old.Start("c").ReadyAsync();
         await using (var file = File.Create(folder["backup"]))

@@ -113,7 +113,7 @@ public sealed class OutsideSqliteSpec : IDisposable
             await node.Paxos.BackupLastCopyAsync(file);
         }
 
-        await PaxosBackup.RestoreAsync(directory["backup"], directory["new"], new("a"));
+        await PaxosBackup.RestoreAsync(directory["backup"], directory["new"], new RestoreOptions { Replace = true }, new("a"));
         await using var restored = await AppNode.StartAsync(directory["new"], "");
 
         Assert.Equal("blue", await restored.Paxos.DecideAsync("color", "red"));

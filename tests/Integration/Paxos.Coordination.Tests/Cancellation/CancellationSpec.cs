@@ -188,8 +188,8 @@ public sealed class CancellationSpec
             await app.Node.BackupAsync(destination);
         var canceled = new CancellationToken(canceled: true);
 
-        Assert.True(PaxosBackup.RestoreAsync(file, directory, new("a"), ct: canceled).IsCanceled);
-        Assert.True(PaxosBackup.RestoreAsync(file, directory, new RestoreOptions(), new("a"), ct: canceled).IsCanceled);
+        Assert.True(PaxosBackup.RestoreAsync(file, directory, new("a"), "trial", ct: canceled).IsCanceled);
+        Assert.True(PaxosBackup.RestoreAsync(file, directory, new RestoreOptions { Replace = true }, new("a"), ct: canceled).IsCanceled);
         Assert.False(Directory.Exists(directory));
     });
 

@@ -137,7 +137,8 @@ public sealed class StoredDataTests : IDisposable
     [MemberData(nameof(Backups))]
     public async Task A_backup_of_a_release_is_restored_whole_and_takes_writes(string fixture)
     {
-        var restore = await CommandLineRun.Of("restore", Path.Combine(Releases.Folder, fixture), "--id", "a", "--data", Data, "--grace", "0");
+        var restore = await CommandLineRun.Of(
+            "restore", Path.Combine(Releases.Folder, fixture), "--replace", "--id", "a", "--data", Data, "--grace", "0");
         Assert.True(restore.ExitCode == 0, restore.Output + restore.Error);
         await CheckAsync(fixture);
     }

@@ -151,7 +151,8 @@ public sealed class JournalFaultTests(MariaDbServer mariaDb) : IClassFixture<Mar
         Directory.Delete(cluster.DataOf("c"), recursive: true);
         await NewJournalAsync("c");
 
-        await PaxosAsync("restore", cluster.DataOf("backup"), "--id", "c", "--data", cluster.DataOf("c"), "--config", SettingsOf("c"));
+        await PaxosAsync(
+            "restore", cluster.DataOf("backup"), "--replace", "--id", "c", "--data", cluster.DataOf("c"), "--config", SettingsOf("c"));
         await StartAsync("c");
     }
 
@@ -165,7 +166,7 @@ public sealed class JournalFaultTests(MariaDbServer mariaDb) : IClassFixture<Mar
         Directory.Move(cluster.DataOf("c"), survivor);
 
         Assert.Contains("nothing is damaged", await PaxosAsync("doctor", survivor, "--config", SettingsOf("c")));
-        await PaxosAsync("recover", survivor, "--data", cluster.DataOf("c"), "--config", SettingsOf("c"));
+        await PaxosAsync("recover", survivor, "--replace", "--data", cluster.DataOf("c"), "--config", SettingsOf("c"));
         await NewJournalAsync("c");
         if (place is InDatabase)
         {

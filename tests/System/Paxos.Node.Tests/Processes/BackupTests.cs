@@ -23,7 +23,7 @@ public sealed class BackupTests(CalmCluster cluster) : IClassFixture<CalmCluster
         await cluster.KillAsync(cluster.Ids);
 
         Directory.Delete(cluster.DataOf("a"), recursive: true);
-        var restored = await CommandLineRun.Of("restore", file, "--id", "a", "--data", cluster.DataOf("a"));
+        var restored = await CommandLineRun.Of("restore", file, "--replace", "--id", "a", "--data", cluster.DataOf("a"));
         Assert.True(restored.ExitCode == 0, restored.Error);
         cluster.Start("a");
         await cluster.ReadyAsync("a");

@@ -25,7 +25,7 @@ public sealed class RecoveryTests(CalmCluster cluster) : IClassFixture<CalmClust
             await load.StopAsync();
 
             var data = cluster.DataOf("c");
-            var recovered = await CommandLineRun.Of("recover", data, "--data", $"{data}-new");
+            var recovered = await CommandLineRun.Of("recover", data, "--replace", "--data", $"{data}-new");
             Assert.True(recovered.ExitCode == 0, recovered.Error);
             Assert.Contains("3 decisions", recovered.Output);
             Directory.Move(data, $"{data}-old");

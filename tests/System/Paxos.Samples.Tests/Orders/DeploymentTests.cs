@@ -72,7 +72,7 @@ public sealed class DeploymentTests(ITestOutputHelper output)
         await copies.PaxosAsync("backup orders.backup");
         foreach (var node in OrderCopies.Names)
             await copies.KillAsync(node);
-        await copies.PaxosAsync("restore orders.backup --id a --data a2");
+        await copies.PaxosAsync("restore orders.backup --replace --id a --data a2");
         copies.Start("a", "--Paxos:DataDirectory=a2");
         await copies.ReadyAsync("a");
         Assert.Equal("ann", await copies.ClaimAsync("a", "17", "bob"));
