@@ -251,16 +251,13 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// Copies all registers, decisions and state machines of the cluster to a stream, while the cluster goes on. The copy of each state
     /// machine has everything that was acknowledged before the call. <see cref="PaxosBackup"/> starts a new cluster from it.
     /// </summary>
-    /// <param name="destination">Written to synchronously. It gets nothing if there is no quorum.</param>
-    /// <exception cref="NotAppliedException">The node cannot reach a quorum.</exception>
+    /// <param name="destination">Written to synchronously. It gets nothing if there is no quorum, or if this node lacks a group.</param>
+    /// <exception cref="NotAppliedException">The node cannot reach a quorum, or lacks a group that other members serve.</exception>
     public async Task BackupAsync(Stream destination, CancellationToken ct = default)
     {
-        var (writer, omitted) = NewBackup(directory.KnownGroups());
-        await writer.WriteAsync(lists.All(ct), destination, ct).ConfigureAwait(false);
-        if (omitted.Count > 0)
-            Logger.Warning(
-                "The backup lacks these groups, because this node does not host them, or they have not begun: {0}.",
-                string.Join(", ", omitted));
+        var writer = new BackupWriter(Settings, new BackupScope(node.Board, directory.KnownGroups()));
+        if (await writer.WriteAsync(lists.All(ct), destination, ct).ConfigureAwait(false) is { Count: > 0 } omitted)
+            Logger.Warning("The backup lacks these groups, because they are pending or no longer hosted: {0}.", string.Join(", ", omitted));
     }
 
     /// <summary>
@@ -274,17 +271,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var last = node.Board.LastCopy
             ?? throw new NotAppliedException(
                 NotAppliedReason.NotMember, "This node has not lost its files, so it makes only ordinary backups.");
-        await NewBackup(known: []).Writer.WriteAsync(last, destination, ct).ConfigureAwait(false);
-    }
-
-    /// <param name="known">Groups that exist, although this node and its peers may not host them.</param>
-    private (BackupWriter Writer, List<string> Omitted) NewBackup(IEnumerable<string> known)
-    {
-        var members = node.Board.Logs.Membership.State.InForce?.Configuration;
-        var elsewhere = node.Board.Peers.LastOfAll.Where(peer => members?.Names(peer.Member) == true).SelectMany(peer => peer.Groups);
-        List<LogGroup> open = [.. node.Board.Logs.Open];
-        List<string> omitted = [.. elsewhere.Union(known).Except(open.Select(log => log.Group.ToString())).Order(StringComparer.Ordinal)];
-        return (new BackupWriter(Settings, open, omitted), omitted);
+        await new BackupWriter(Settings, new BackupScope(node.Board, known: [])).WriteAsync(last, destination, ct).ConfigureAwait(false);
     }
 
     /// <summary>Completes when all listeners have started, and throws the exception of one that cannot start.</summary>

@@ -20,7 +20,7 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
     /// <summary>Has the retired ranges, if <see cref="HasRanges"/>.</summary>
     public const string RetiredEntry = "retired";
 
-    /// <summary>Names the groups that the node did not host, if there are any. It is an entry of its own, which earlier versions ignore.</summary>
+    /// <summary>Names the groups that the backup lacks, if there are any. It is an entry of its own, which earlier versions ignore.</summary>
     public const string OmittedEntry = "omitted.txt";
 
     /// <summary>Has the <see cref="Lineage.Id"/>, if the cluster has one. Earlier versions ignore this entry too.</summary>

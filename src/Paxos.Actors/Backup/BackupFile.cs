@@ -25,7 +25,7 @@ internal sealed class BackupFile : IDisposable
 
     public BackupContents Contents { get; }
 
-    /// <summary>The groups that the node did not host.</summary>
+    /// <summary>The groups that the backup lacks.</summary>
     public IReadOnlyList<string> Omitted { get; }
 
     public RetiredRanges Retired { get; }

@@ -17,14 +17,14 @@ namespace Paxos.Actors.Backups;
 /// moment after the call, so the copy has everything that was acknowledged before the call. The decisions come last, so the copy also has
 /// each decision that was acknowledged before one of its writes began.
 /// </summary>
-/// <param name="elsewhere">The groups of the cluster that this node does not host.</param>
-internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGroup> groups, IReadOnlyList<string> elsewhere)
+internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope)
 {
-    /// <param name="destination">Gets nothing if the cluster cannot be read.</param>
-    public async Task WriteAsync(AllDecisions all, Stream destination, CancellationToken ct)
+    /// <summary>Returns the groups that the backup omits.</summary>
+    /// <param name="destination">Gets nothing if the cluster cannot be read, or if the backup would not be whole.</param>
+    public async Task<List<string>> WriteAsync(AllDecisions all, Stream destination, CancellationToken ct)
     {
-        var copies = await Task.WhenAll(groups.Select(group => FreezeAsync(group, ct))).ConfigureAwait(false);
-        await WriteAsync(copies, all, isComplete: true, destination, ct).ConfigureAwait(false);
+        var copies = await Task.WhenAll(scope.Readable.Select(group => FreezeAsync(group, ct))).ConfigureAwait(false);
+        return await WriteAsync(copies, all, isComplete: true, destination, ct).ConfigureAwait(false);
     }
 
     /// <summary>Writes what this node has, without a quorum. A group whose replica was not running is omitted.</summary>
@@ -33,10 +33,10 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
     {
         await last.Complete.WaitAsync(ct).ConfigureAwait(false);
         var copies = new List<FrozenState>();
-        foreach (var group in groups.Select(log => log.Group))
+        foreach (var group in scope.Open.Select(log => log.Group))
         {
             if (last.Freeze(group) is var (slot, view) && slot > 0)
-                copies.Add(new FrozenState(group, slot, view));
+                copies.Add(new FrozenState(group, slot, view, GroupRoster.Empty));
             else if (group == GroupId.Default)
                 throw new NotAppliedException(
                     NotAppliedReason.NotMember, "This node had not read its log when it lost its files. Ask another node.");
@@ -51,14 +51,15 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
         }
     }
 
-    private async Task WriteAsync(
+    private async Task<List<string>> WriteAsync(
         IReadOnlyList<FrozenState> copies, AllDecisions all, bool isComplete, Stream destination, CancellationToken ct)
     {
-        List<string> omitted =
-            [.. elsewhere.Concat(groups.Select(log => log.Group).Except(copies.Select(copy => copy.Group)).Select(id => $"{id}"))];
         var decisions = all.Items.GetAsyncEnumerator(ct);
         await using var disposal = decisions.ConfigureAwait(false);
         var hasAny = await decisions.MoveNextAsync().ConfigureAwait(false);
+        var omitted = scope.Omitted(copies.Select(copy => copy.Group));
+        if (isComplete)
+            scope.RequireWhole(omitted, copies[0].Roster);
         // State machines write synchronously.
         await Task.Run(
             async () =>
@@ -87,7 +88,7 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
                     using var mark = archive.CreateEntry(BackupContents.IncompleteEntry, CompressionLevel.NoCompression).Open();
                     mark.Write(ChecksummedText.Encode($"Warning: {BackupContents.IncompleteWarning}\n"));
                 }
-                if (groups[0].State.InForce?.Configuration.ClusterId is > 0 and var id)
+                if (scope.Open[0].State.InForce?.Configuration.ClusterId is > 0 and var id)
                 {
                     using var lineage = archive.CreateEntry(BackupContents.LineageEntry, CompressionLevel.NoCompression).Open();
                     lineage.Write(BackupContents.EncodeLineage(id));
@@ -96,6 +97,7 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
                 entry.Write(contents.Encode());
             },
             ct).ConfigureAwait(false);
+        return omitted;
     }
 
     private static async Task<FrozenState> FreezeAsync(LogGroup group, CancellationToken ct)
@@ -144,10 +146,10 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
     private SnapshotWriter Checksummed(Stream entry, GroupId group, ulong slot, CancellationToken ct) =>
         new(entry, new SnapshotHeader(settings.Cluster, group, settings.Node, slot), sync: () => { }, ct);
 
-    private sealed record FrozenState(GroupId Group, ulong Slot, ISnapshotView View);
+    private sealed record FrozenState(GroupId Group, ulong Slot, ISnapshotView View, GroupRoster Roster);
 
     private sealed class FreezeQuestion(GroupId group) : AwaitedQuestion<FrozenState>
     {
-        protected override FrozenState Answer(Replica replica) => new(group, replica.AppliedSlot, replica.Freeze());
+        protected override FrozenState Answer(Replica replica) => new(group, replica.AppliedSlot, replica.Freeze(), replica.Roster);
     }
 }

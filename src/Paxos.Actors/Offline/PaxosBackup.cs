@@ -143,7 +143,7 @@ public static class PaxosBackup
 /// <param name="Decisions">The number of decisions.</param>
 public sealed record BackupSummary(string Cluster, int Groups, int Decisions)
 {
-    /// <summary>The groups of the cluster that are missing, because the backup's node did not host them, or they had not begun.</summary>
+    /// <summary>The groups that are missing, because they were pending or no longer hosted, or because a last copy lacked them.</summary>
     public EquatableArray<string> OmittedGroups { get; init; }
 
     /// <summary>True if <see cref="PaxosExtension.BackupLastCopyAsync"/> wrote the backup. It may then lack acknowledged writes.</summary>

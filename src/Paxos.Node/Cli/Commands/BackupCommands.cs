@@ -161,7 +161,7 @@ internal static class BackupCommands
         if (summary.IsPossiblyIncomplete)
             await error.WriteLineAsync($"Warning: {BackupContents.IncompleteWarning}");
         if (summary.OmittedGroups.Count > 0)
-            await error.WriteLineAsync($"Warning: the backup lacks these groups, because its node does not host them, or they have not begun: {string.Join(", ", summary.OmittedGroups)}.");
+            await error.WriteLineAsync($"Warning: the backup lacks these groups, which its node could not read: {string.Join(", ", summary.OmittedGroups)}.");
     }
 
     private static string Describe(BackupSummary summary) => string.Create(

@@ -76,7 +76,7 @@ public sealed class RestoredClusterSpec : IDisposable
         await using var cluster = Simulated.Create();
         cluster.Start("a");
         cluster.Start("b", "paxos.leases = on");
-        cluster.Start("c", "paxos.leases = on");
+        cluster.Start("c");
         await cluster.ReadyAsync();
         await cluster["a"].Members.TransferLeadershipAsync(new NodeId("b"));
         var slow = cluster.Network.Hold<ReadConfirmed>(to: "a");
