@@ -205,6 +205,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// </remarks>
     public Task<string> WhenQuarantined => node.Board.Quarantined.Task;
 
+    /// <inheritdoc cref="StatusReport.WhyRestartIsNeeded"/>
+    internal string? WhyRestartIsNeeded => node.Status.WhyRestartIsNeeded;
+
     /// <inheritdoc cref="StatusBoard.StartsOver"/>
     internal bool StartsOver => node.Board.StartsOver;
 

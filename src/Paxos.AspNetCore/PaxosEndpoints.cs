@@ -29,7 +29,11 @@ public static class PaxosEndpoints
         if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IPolicyEvaluator)) == false)
             throw new InvalidOperationException($"MapPaxosAdmin needs the policy '{policy}'. Add it with AddAuthorizationBuilder.");
         var routes = app.MapGroup(Prefix).ExcludeFromDescription();
-        new StatusRoutes(() => Node().Status) { Cluster = () => NodeOrNull()?.Settings.Cluster }.Map(routes);
+        new StatusRoutes(() => Node().Status)
+        {
+            Cluster = () => NodeOrNull()?.Settings.Cluster,
+            WhyRestartIsNeeded = () => NodeOrNull()?.WhyRestartIsNeeded,
+        }.Map(routes);
         new MemberRoutes(() => Node().Members, () => Node().Status, new AuditLog(line => Log().Info("{0}", line))).Map(routes);
         new BackupRoute((stream, ct) => Node().BackupAsync(stream, ct), (stream, ct) => Node().BackupLastCopyAsync(stream, ct)).Map(routes);
         routes.Map("/v1/{**rest}", Problem.NotFound("An app serves only the status, the members, self-healing and backups.").WriteAsync);

@@ -12,7 +12,7 @@ internal static class HostedStart
 {
     /// <remarks>Akka.Hosting does not pass on the token of the host's start, so this method follows the same two signals.</remarks>
     /// <exception cref="TimeoutException">The host's <c>StartupTimeout</c> has passed. The message says what is missing.</exception>
-    public static async Task WaitUntilReadyAsync(ActorSystem system, bool ignoresPendingGroups)
+    public static async Task WaitUntilReadyAsync(ActorSystem system)
     {
         var services = DependencyResolver.For(system).Resolver;
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
@@ -22,7 +22,7 @@ internal static class HostedStart
         try
         {
             var paxos = RegisteredGateway.PaxosOf(system)!;
-            await (ignoresPendingGroups && paxos is PaxosExtension node
+            await (paxos is PaxosExtension node
                 ? node.ReadyWithoutPendingGroupsAsync(either.Token)
                 : paxos.ReadyAsync(either.Token)).ConfigureAwait(false);
         }

@@ -27,6 +27,9 @@ public static class PaxosHostingExtensions
     /// that Paxos recommends (<see cref="PaxosExtension.RemotingConfig"/>), and listens at the node's address. Akka.Cluster can use the
     /// lease <see cref="PaxosLeaseOption"/>. Settings that the app has made before override all this.
     /// </summary>
+    /// <remarks>
+    /// The health check <c>paxos.live</c>, with the tag <c>liveness</c>, fails while the app must restart to get its vote back.
+    /// </remarks>
     public static AkkaConfigurationBuilder WithPaxos(this AkkaConfigurationBuilder builder, PaxosOptions options)
     {
         // An option would hide such a value, and with it that the parser has dropped other settings.
@@ -55,8 +58,9 @@ public static class PaxosHostingExtensions
         if (options.UseSleepingScheduler)
             builder.AddHocon(Hocon.Section("akka.scheduler", ("implementation", SleepingScheduler)), HoconAddMode.Prepend);
         builder.AddStartup((system, _) => SpeedAdvice.Log(system));
+        builder.WithHealthCheck(PaxosLivenessCheck.Name, new PaxosLivenessCheck(), HealthStatus.Unhealthy, [PaxosLivenessCheck.Tag]);
         return ClusterRole.In(builder.Configuration.Value) is ""
-            ? builder.WithPaxosExtension<PaxosExtensionProvider>(options.WaitUntilReady, options.WaitIgnoresPendingGroups)
+            ? builder.WithPaxosExtension<PaxosExtensionProvider>(options.WaitUntilReady)
             : builder.WithPaxosExtension<PaxosByRoleProvider>(options.WaitUntilReady);
     }
 
@@ -189,12 +193,11 @@ public static class PaxosHostingExtensions
         new($"The actor system was created without Paxos. Call {method} in AddAkka.");
 
     // Akka.NET creates the extensions in this order.
-    private static AkkaConfigurationBuilder WithPaxosExtension<T>(
-        this AkkaConfigurationBuilder builder, bool waitsUntilReady, bool ignoresPendingGroups = false)
+    private static AkkaConfigurationBuilder WithPaxosExtension<T>(this AkkaConfigurationBuilder builder, bool waitsUntilReady)
         where T : IExtensionId
     {
         builder.WithExtension<T>().WithExtension<RegisteredGateway.Provider>().AddStartup((system, _) => HostedStop.Install(system));
-        return waitsUntilReady ? builder.AddStartup((system, _) => HostedStart.WaitUntilReadyAsync(system, ignoresPendingGroups)) : builder;
+        return waitsUntilReady ? builder.AddStartup((system, _) => HostedStart.WaitUntilReadyAsync(system)) : builder;
     }
 
     // An actor system has one setup of each type, but may be a node and a client.

@@ -105,15 +105,10 @@ public sealed class PaxosOptions
 
     /// <summary>
     /// True: the host's start waits until the node is ready. So the web server, and hosted services that were added after <c>AddAkka</c>,
-    /// start only when calls are served. <c>HostOptions.StartupTimeout</c> limits the wait.
+    /// start only when calls are served. <c>HostOptions.StartupTimeout</c> limits the wait. It ignores a state machine that a majority
+    /// of the voters lacks, so that a rollout can add one.
     /// </summary>
     public bool WaitUntilReady { get; set; }
-
-    /// <summary>
-    /// True: <see cref="WaitUntilReady"/> does not wait for a state machine that was added to the cluster, while a majority of the voters
-    /// lacks it. A rollout can then add a machine. Calls of that machine fail until a majority has it.
-    /// </summary>
-    public bool WaitIgnoresPendingGroups { get; set; }
 
     /// <summary>
     /// True: the actor system uses a scheduler that sleeps until a task is due, which saves most of an idle node's CPU time. It runs the

@@ -38,7 +38,8 @@ public sealed record NodeStatus(
 {
     /// <summary>
     /// True if the node is running, and in every group has a leader, a quorum and no problem, and has caught up with the log. An
-    /// optional group needs no leader. A node that is to become a voter must vote in every group and on decisions.
+    /// optional group needs no leader. A node that is to become a voter must vote in every group and on decisions. A voter
+    /// needs room for decisions, as long as the voters with room are a quorum.
     /// </summary>
     public bool IsReady => State == NodeState.Running
         && Groups.All(group => group is { QuorumConnected: true, Reason: null } && (group.IsOptional || group.Leader is not null));
@@ -82,8 +83,7 @@ public sealed record NodeStatus(
     };
 
     private string Pending => Groups.FirstOrDefault(group => group is { IsPending: true, IsOptional: false }) is { } pending
-        ? $" Group {pending.Group} waits until a majority of the voters has its state machine. In a rollout with Akka.Hosting, "
-            + "WaitIgnoresPendingGroups lets the app start without waiting for this group."
+        ? $" Group {pending.Group} waits until a majority of the voters has its state machine."
         : "";
 
     private string Problems => string.Concat(Peers.Select(peer =>

@@ -107,7 +107,10 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         catch (Exception e)
         {
             log.Error(e, "A message of type {0} could not be handled.", message.GetType().Name);
-            StopTakingPart(NodeState.Failed, $"The node has met an error that it cannot repair. Remove the cause, and restart the node: {e.Message}");
+            StopTakingPart(
+                NodeState.Failed,
+                $"The node has met an error that it cannot repair. Remove the cause, and restart the node: {e.Message}",
+                needsRestart: true);
         }
     }
 
@@ -357,12 +360,12 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     }
 
     // This is final, because a node that voted without its full memory could break its promises.
-    private void StopTakingPart(NodeState state, string reason)
+    private void StopTakingPart(NodeState state, string reason, bool needsRestart = false)
     {
         if (node.Board.State is NodeState.Refused or NodeState.Failed)
             return;
         log.Error("Node {0} takes no part any more. {1}", node.Self.Id, reason);
-        node.Board.PublishPhase(node.Board.Current with { State = state, Reason = reason });
+        node.Board.PublishPhase(node.Board.Current with { State = state, Reason = reason, NeedsRestart = needsRestart });
         Context.Stop(roles);
         Context.Stop(detector);
         Context.Stop(writeTest ?? ActorRefs.Nobody);

@@ -13,6 +13,9 @@ internal sealed class StatusRoutes(Func<NodeStatus> status)
     /// <summary>Returns the name of the cluster. Null: this process runs no node.</summary>
     public Func<string?> Cluster { get; init; } = () => null;
 
+    /// <summary>Returns null while the process is live.</summary>
+    public Func<string?> WhyRestartIsNeeded { get; init; } = () => null;
+
     public Func<ZooKeeperDocument?> ZooKeeper { get; init; } = () => null;
 
     public Action<IHeaderDictionary> AddLiveHeaders { get; init; } = _ => { };
@@ -32,12 +35,12 @@ internal sealed class StatusRoutes(Func<NodeStatus> status)
         return null;
     }
 
-    private Task<Problem?> SayLiveAsync(HttpContext context)
+    private async Task<Problem?> SayLiveAsync(HttpContext context)
     {
         AddLiveHeaders(context.Response.Headers);
         if (Cluster() is { } name)
             context.Response.Headers[ClusterHeader] = name;
-        return WriteAsync(context, "live\n");
+        return WhyRestartIsNeeded() is { } why ? Problem.Unavailable(Problem.NotMember, why) : await WriteAsync(context, "live\n");
     }
 
     private static async Task<Problem?> WriteAsync(HttpContext context, string text)

@@ -74,6 +74,8 @@ internal sealed class RunningNode : IAsyncDisposable
                 Lists = paxos,
                 ZooKeeper = admin,
                 Activity = activity,
+                // The command answers a quarantine and a replaced disk itself, and a probe must not kill it meanwhile.
+                WhyRestartIsNeeded = () => paxos.WhenQuarantined.IsCompleted ? null : paxos.WhyRestartIsNeeded,
                 Backup = paxos.BackupAsync,
                 LastCopy = paxos.BackupLastCopyAsync,
                 Users = users,

@@ -103,6 +103,7 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
                 ? new(it.Address, it.IsServing, it.Clients, it.Watches, it.Sessions, it.Znodes)
                 : null,
             Cluster = () => cluster,
+            WhyRestartIsNeeded = setup.WhyRestartIsNeeded,
             AddLiveHeaders = headers => headers[RepeatHeaders.Clock] = RepeatHeaders.ReadClock(),
         }.Map(app);
         if (setup.Registers is { } registers)

@@ -23,6 +23,9 @@ internal sealed record HttpSetup(HostPort Listen, IDecisions Decisions, IRegiste
 
     public RecentActivity? Activity { get; init; }
 
+    /// <inheritdoc cref="StatusRoutes.WhyRestartIsNeeded"/>
+    public Func<string?> WhyRestartIsNeeded { get; init; } = () => null;
+
     /// <summary>Writes a backup to a stream.</summary>
     public Func<Stream, CancellationToken, Task>? Backup { get; init; }
 

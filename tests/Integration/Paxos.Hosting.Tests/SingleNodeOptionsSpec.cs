@@ -133,7 +133,7 @@ public sealed class SingleNodeOptionsSpec : IDisposable
         "Database" => new() { ["Database:Provider"] = "SQLite.MS", ["Database:ConnectionString"] = Database },
         "Insecure" => new() { [option] = "false" },
         "OperationTimeout" => new() { [option] = "00:01:00" },
-        "Init" or "Bootstrap" or "Join" or "AutoJoin" or "WaitUntilReady" or "WaitIgnoresPendingGroups" or "UseSleepingScheduler"
+        "Init" or "Bootstrap" or "Join" or "AutoJoin" or "WaitUntilReady" or "UseSleepingScheduler"
             or "ExitOnQuarantine" => new() { [option] = "true" },
         // It has only code of the app.
         "Setup" => [],

@@ -90,7 +90,7 @@ public sealed class StartSpec : IDisposable
 
     [Fact]
     [Trait("Tier", "ci")]
-    public async Task With_the_option_a_start_does_not_wait_for_a_machine_that_the_others_lack()
+    public async Task A_start_does_not_wait_for_a_machine_that_the_others_lack()
     {
         using var b = Build(options => (options.Node, options.DataDirectory) = ("b", directory["b"]));
         using (var before = Build())
@@ -99,7 +99,7 @@ public sealed class StartSpec : IDisposable
             await before.StopAsync(Ct);
         }
         var release = PaxosSetup.Empty.WithMachine("echo", () => new Echo());
-        using var a = Build(options => (options.Setup, options.WaitIgnoresPendingGroups) = (release, true));
+        using var a = Build(options => options.Setup = release);
 
         await a.StartAsync(Ct);
 

@@ -87,6 +87,7 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
         Assert.Equal(HealthStatus.Unhealthy, report.Entries["paxos.ready"].Status);
         Assert.StartsWith("Node a takes no part yet. Waiting for b", report.Entries["paxos.ready"].Description);
         Assert.Equal(HealthStatus.Healthy, report.Entries["akka.actorsystem"].Status);
+        Assert.Equal(HealthStatus.Healthy, report.Entries["paxos.live"].Status);
     }
 
     [Fact]

@@ -1,6 +1,9 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
+using Akka.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Hosting;
 
@@ -20,8 +23,10 @@ public sealed class QuarantineSpec
         await using var cluster = await StartBankAsync(isByRole, exitsOnQuarantine: false);
 
         var quarantined = await QuarantineAndRestartOthersAsync(cluster);
+        Assert.Equal(HealthStatus.Unhealthy, await LivenessOfAsync(quarantined));
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(30));
 
+        Assert.Equal(HealthStatus.Healthy, await LivenessOfAsync(quarantined));
         Assert.Same(quarantined, cluster.System("c"));
         Assert.Equal(3, Cluster.Get(cluster.System("a")).State.Members.Count(member => member.Status == MemberStatus.Up));
         Assert.Empty(cluster["c"].Status.Notices);
@@ -62,7 +67,14 @@ public sealed class QuarantineSpec
     });
 
     private static Task<SimulatedCluster> StartBankAsync(bool isByRole, bool exitsOnQuarantine) => HostedCluster.StartAsync(
-        nodes: 3, app => app.Services.AddBank(RememberEntitiesStore.Eventsourced, _ => { }, isByRole, exitsOnQuarantine));
+        nodes: 3,
+        app => app.Services.AddBank(RememberEntitiesStore.Eventsourced, _ => { }, isByRole, exitsOnQuarantine).AddHealthChecks());
+
+    private static async Task<HealthStatus> LivenessOfAsync(ActorSystem system)
+    {
+        var checks = DependencyResolver.For(system).Resolver.GetService<HealthCheckService>();
+        return (await checks.CheckHealthAsync(check => check.Tags.Contains("liveness"))).Status;
+    }
 
     /// <summary>Returns the quarantined actor system of node c.</summary>
     private static async Task<ActorSystem> QuarantineAndRestartOthersAsync(SimulatedCluster cluster)

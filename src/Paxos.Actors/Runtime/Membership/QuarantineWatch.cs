@@ -55,6 +55,10 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
         {
             AskForRestart($"This node cannot reach a quorum because of Akka.Remote quarantines.{cause} {Advice}");
         }
+        else
+        {
+            node.Board.Reported.QuarantineRestart = null;
+        }
     }
 
     // Members that are down count as present, because they may come back.
@@ -63,6 +67,7 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
 
     private void AskForRestart(string reason)
     {
+        node.Board.Reported.QuarantineRestart = reason;
         if (!node.Board.Current.IsFinal && node.Board.Quarantined.TrySetResult(reason))
             log.Error("{0}", reason);
     }

@@ -11,6 +11,14 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
 {
     public VoteReport Votes { get; } = new(settings, board, self);
 
+    /// <summary>Why this node gets its vote back only with a restart, or null. Damaged data is no such case.</summary>
+    public string? WhyRestartIsNeeded => board switch
+    {
+        { StartsOver: true } => "The cluster serves without this node's data. Restart the node, which then joins as an empty node.",
+        { Current: { IsFinal: true } end } => end.NeedsRestart ? end.Reason : null,
+        _ => board.Reported.QuarantineRestart,
+    };
+
     private LogGroups Logs => board.Logs;
 
     public NodeStatus Read()
@@ -104,7 +112,8 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
     }
 
     // The first group stands for the whole node.
-    private string? Awaited(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady ?? Votes.WhyNotReady() : null;
+    private string? Awaited(GroupId group) =>
+        group == GroupId.Default ? board.Decisions.WhyNotReady ?? Votes.WhyNotReady() ?? Votes.WhyRoomIsNeeded() : null;
 
     public ConfigurationStatus Describe(Configuration configuration, ulong slot)
     {

@@ -5,7 +5,7 @@ using Paxos.Protocol.Healing;
 
 namespace Paxos.Actors.Monitoring.Reports;
 
-/// <summary>Applies <see cref="VoteReadiness"/> to what the actors have published. Any thread may use it.</summary>
+/// <summary>Says whether the cluster waits for this node's vote, see <see cref="VoteReadiness"/>. Any thread may use it.</summary>
 internal sealed class VoteReport(PaxosSettings settings, StatusBoard board, Member self)
 {
     private readonly Lock gate = new();
@@ -33,6 +33,16 @@ internal sealed class VoteReport(PaxosSettings settings, StatusBoard board, Memb
             return readiness.WhyNotReady(current, groups, board.Decisions.OpenEpoch, HasRecentHeartbeat);
         }
     }
+
+    /// <summary>Returns why an orchestrator must wait until this voter has room for decisions, or null.</summary>
+    /// <remarks>Disks fill together. If all full voters were unready, no node would get the calls for registers and locks.</remarks>
+    public string? WhyRoomIsNeeded() =>
+        !board.Disk.HasRoom(self.Id)
+        && board.Logs.Membership.State.InForce is { Configuration: var current }
+        && current.Voters.Contains(self)
+        && current.HasQuorum(voter => HasRecentHeartbeat(voter) && board.Disk.HasRoom(voter.Id))
+            ? "This voter has reached its disk reserve, so new decisions depend on the other voters. It serves, but is not ready."
+            : null;
 
     // A new node may not have heard from the leader of an optional group yet.
     private bool Runs(LogGroup log, Configuration current) => !log.IsOptional || log.State.Leader != default

@@ -16,6 +16,9 @@ internal sealed class ReportedNodeState(TimeProvider time, Notices notices)
     /// <summary>Ends the error of a call that has reached no quorum. Empty unless a quarantine keeps this node from a member.</summary>
     public string QuarantineCause { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = "";
 
+    /// <summary>Asks for a restart while quarantines leave this node without a quorum. Otherwise null.</summary>
+    public string? QuarantineRestart { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <inheritdoc cref="NodeStatus.Healing"/>
     public HealingStatus? Healing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

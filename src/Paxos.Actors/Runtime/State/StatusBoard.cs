@@ -179,6 +179,9 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
     /// <param name="Lineage">Known once the node has run.</param>
     public sealed record Phase(NodeState State, string? Reason, Lineage Lineage = default)
     {
+        /// <summary>True if the node has failed although its data is intact, so that only its process must be replaced.</summary>
+        public bool NeedsRestart { get; init; }
+
         public bool IsFinal => State is NodeState.Refused or NodeState.Failed;
     }
 

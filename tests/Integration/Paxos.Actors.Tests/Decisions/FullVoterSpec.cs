@@ -55,6 +55,8 @@ public sealed class FullVoterSpec
         Assert.Equal("abc/d", HealingCluster.MembersIn(cluster["a"].Status));
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
         await cluster.SetFreeSpaceAsync("d", mebibytes: 10_000);
+        await cluster.UntilAsync(() => HealingCluster.MembersIn(cluster["a"].Status) == "abcd/", "d votes while c is full");
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 10_000);
         await cluster.HasAsync("abcd/");
     });
 

@@ -17,8 +17,10 @@ public sealed class RejoinSpec
         await ReplaceAndMountAsync(cluster);
         await cluster.CrashAsync("b");
         await StaysOutAsync(cluster);
+        Assert.Null(cluster["c"].WhyRestartIsNeeded);
         cluster.Start("b");
         await cluster["c"].WhenQuarantined;
+        Assert.NotNull(cluster["c"].WhyRestartIsNeeded);
         await cluster.RestartAsync("c");
         await cluster.HasAsync("abc/");
 

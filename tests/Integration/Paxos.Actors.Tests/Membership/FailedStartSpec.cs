@@ -35,6 +35,7 @@ public sealed class FailedStartSpec
         await cluster.UntilAsync(() => node.Status.State == NodeState.Failed, "c has failed");
         Assert.False(node.Status.IsReady);
         Assert.Contains("default.incoming", node.Status.Reason, StringComparison.Ordinal);
+        Assert.Equal(node.Status.Reason, node.WhyRestartIsNeeded);
         var refused = await Assert.ThrowsAsync<NotAppliedException>(() => node.Registers.ReadAsync("lamp"));
         Assert.Contains("default.incoming", refused.Message, StringComparison.Ordinal);
         await cluster.StopAsync("c");

@@ -154,6 +154,8 @@ public sealed class UnwritableNodeSpec
     public Task An_idle_node_without_free_space_is_ready_only_while_a_large_write_succeeds() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();
+        // Without a quorum of voters with room, the reserve does not affect readiness.
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 1000);
         SetFreeBytes(cluster, 70_000);
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
         // The file system takes writes, whatever it reports.

@@ -71,6 +71,7 @@ public sealed class LostFilesSpec
         await old.UntilAsync(() => old.Names.All(node => old[node].Status.State == NodeState.Failed), "all have stopped", TenSeconds);
 
         await Assert.ThrowsAsync<NotAppliedException>(() => old["a"].BackupAsync(Stream.Null));
+        Assert.Null(old["a"].WhyRestartIsNeeded);
         await using (var file = File.Create(folder["backup"]))
             await old["a"].BackupLastCopyAsync(file);
 

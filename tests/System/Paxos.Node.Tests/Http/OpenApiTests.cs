@@ -29,6 +29,7 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
     private readonly RecentActivity activity = new(new CallTimes(TimeProvider.System), TimeProvider.System);
     private readonly HttpClient http = new();
     private HttpServer server = null!;
+    private string? whyRestartIsNeeded;
 
     public async Task InitializeAsync()
     {
@@ -47,6 +48,7 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
             Backup = (_, _) => Task.CompletedTask,
             LastCopy = (_, _) => Task.CompletedTask,
             Activity = activity,
+            WhyRestartIsNeeded = () => whyRestartIsNeeded,
         });
         http.BaseAddress = new Uri(server.Url);
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
@@ -155,6 +157,8 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
         await ExpectAsync(200, "GET", "/v1/status");
         decisions.State = NodeState.Forming;
         await ExpectAsync(503, "GET", "/health/ready");
+        whyRestartIsNeeded = "Restart the node.";
+        await ExpectAsync(503, "GET", "/health/live");
         await ExpectAsync(200, "POST", "/v1/members", body: """{"action":"add","id":"d"}""");
         await ExpectAsync(200, "POST", "/v1/init");
         await ExpectAsync(200, "POST", "/v1/healing", body: """{"paused":false}""");
