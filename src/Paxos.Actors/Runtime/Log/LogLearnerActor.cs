@@ -27,9 +27,11 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     // If more slots are applied at once, the learner is catching up, and the times say nothing about latency.
     private const ulong MaxTimed = 100;
 
-    // A failed snapshot is repeated, so that its notice ends on an idle node too. The pause doubles, because each try may fill the disk.
-    private static readonly TimeSpan MinSnapshotPause = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan MaxSnapshotPause = TimeSpan.FromMinutes(10);
+    // A failed snapshot is repeated, so that its notice ends soon after the cause, on an idle node too. The pause is a multiple of the
+    // failed try, because a long one costs CPU time and may fill the disk.
+    private const int SnapshotPauseFactor = 10;
+    private static readonly TimeSpan MinSnapshotPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxSnapshotPause = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter logger = Context.GetLogger();
     private readonly LogContext log;
@@ -57,7 +59,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     // The learner has paused within the first of these messages.
     private readonly Queue<Delivery> deliveries = new();
     private bool isPaused;
-    private TimeSpan snapshotPause = MinSnapshotPause;
+    private long snapshotBeganAt;
 
     // False after a failure, because the last entry may be half applied.
     private bool isWhole;
@@ -232,6 +234,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 watches.Tell(new ProgressHere(replica.Index));
                 return;
             case SnapshotDamaged found when repair.OnDamaged(found, learner.AppliedThrough) && !log.Memory.IsCompacting:
+            case TakeSnapshot when repair.IsDue(learner.AppliedThrough) && !log.Memory.IsCompacting:
                 effects.Tell(new SnapshotWanted(learner.AppliedThrough));
                 break;
             case TakeSnapshot when learner.AppliedThrough > log.Board.SnapshotSlot && !log.Memory.IsCompacting:
@@ -363,6 +366,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 isPaused = true;
                 break;
             case SnapshotWanted:
+                snapshotBeganAt = node.Platform.Time.GetTimestamp();
                 compaction.OnSnapshotWanted();
                 snapshots.On(told);
                 break;
@@ -393,8 +397,9 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         log.Board.Reported.Counts.SnapshotFailures.Add();
         snapshots.OnFailed();
         store.Notices.OnWriteFailed(written.Slot, written.Mistake);
-        Timers.StartSingleTimer(nameof(TakeSnapshot), new TakeSnapshot(), snapshotPause);
-        snapshotPause = snapshotPause * 2 < MaxSnapshotPause ? snapshotPause * 2 : MaxSnapshotPause;
+        var ticks = SnapshotPauseFactor * node.Platform.Time.GetElapsedTime(snapshotBeganAt).Ticks;
+        var pause = TimeSpan.FromTicks(Math.Clamp(ticks, MinSnapshotPause.Ticks, MaxSnapshotPause.Ticks));
+        Timers.StartSingleTimer(nameof(TakeSnapshot), new TakeSnapshot(), pause);
     }
 
     private void OnSnapshotDurable(ulong slot)
@@ -402,7 +407,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         repair.OnDurable(slot);
         store.Notices.ForgetFailedWrite();
         Timers.Cancel(nameof(TakeSnapshot));
-        snapshotPause = MinSnapshotPause;
     }
 
     private bool Install()

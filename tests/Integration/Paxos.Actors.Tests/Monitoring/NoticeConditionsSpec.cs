@@ -80,6 +80,31 @@ public sealed class NoticeConditionsSpec
         Assert.Empty(RaisedTopics(id));
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Tier", "ci")]
+    public Task The_notice_of_a_long_failing_snapshot_ends_soon_after_its_cause(bool isRepair) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        var log = cluster["a"].Logs.Membership;
+        await (isRepair ? FailRepairAsync() : FailSnapshotsAsync(cluster));
+        await cluster.NoticedAsync("a", "could not be written");
+        await cluster.UntilAsync(() => log.Board.Reported.Counts.SnapshotFailures.Value >= 6, "the tries fail", LongerThanQuietTime);
+
+        await Heal(cluster);
+
+        await cluster.UntilAsync(() => cluster["a"].Status.Notices is [], "the notice ends", TimeSpan.FromSeconds(15));
+
+        async Task FailRepairAsync()
+        {
+            (await log.Client).Tell(new TakeSnapshot());
+            await cluster.UntilAsync(() => log.Board.SnapshotSlot == log.Board.Applied, "a has a snapshot");
+            cluster.DiskOf("a").FailSyncs(file: ".snapshot");
+            File.WriteAllText(Assert.Single(Directory.GetFiles(Path.Combine(cluster.DirectoryOf("a"), "snapshots"))), "damaged");
+        }
+    });
+
     private static async Task FailSnapshotsAsync(SimulatedCluster cluster)
     {
         await cluster["a"].Register<int>("count").WriteAsync(1);

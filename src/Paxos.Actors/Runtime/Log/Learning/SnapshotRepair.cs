@@ -28,6 +28,9 @@ internal sealed class SnapshotRepair(LogContext log, ILoggingAdapter logger)
         return appliedThrough >= found.Slot;
     }
 
+    /// <summary>Returns true if a snapshot of the state in memory would replace a damaged one.</summary>
+    public bool IsDue(ulong appliedThrough) => Damaged.Keys.Any(slot => slot <= appliedThrough);
+
     /// <summary>The learner has started from the snapshot of this slot.</summary>
     public void OnLoaded(ulong slot) => log.Board.PublishSnapshot(slot);
 
