@@ -240,25 +240,25 @@ groups:
           summary: "The journal of node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} grows"
           description: "It holds {{ $value }} slots of group {{ $labels.paxos_group }}. A restart takes longer, and the disk may fill up."
 
-      # This rule must follow the rules that it names. It stays silent while one of them reports the same cause.
+      # This rule must follow the rules that it names. It stays silent while one of them fires for the same cause.
       - alert: PaxosNotice
         expr: |
           max by (job, namespace, paxos_cluster, paxos_node, paxos_topic) (
             last_over_time(paxos_notices{paxos_topic=~"quarantines|kept_states|ranges|roles|certificates"}[2m])
               or last_over_time(paxos_notices{paxos_topic=~"storage|journal|unwritten_members|upkeep"}[2m])
-                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosProblem"}
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosProblem", alertstate="firing"}
               or last_over_time(paxos_notices{paxos_topic="peers"}[2m])
-                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosNodeNotices"}
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosNodeNotices", alertstate="firing"}
               or last_over_time(paxos_notices{paxos_topic="damage"}[2m])
-                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosStorageDamaged"}
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosStorageDamaged", alertstate="firing"}
               or last_over_time(paxos_notices{paxos_topic="disk"}[2m])
-                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosDecisionsNearDiskReserve"}
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosDecisionsNearDiskReserve", alertstate="firing"}
               or last_over_time(paxos_notices{paxos_topic="snapshots"}[2m])
-                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosSnapshotFails"}
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosSnapshotFails", alertstate="firing"}
               or last_over_time(paxos_notices{paxos_topic="quota"}[2m])
-                unless on (paxos_cluster) ALERTS{alertname="PaxosQuotaAlmostReached"}
+                unless on (paxos_cluster) ALERTS{alertname="PaxosQuotaAlmostReached", alertstate="firing"}
               or last_over_time(paxos_notices{paxos_topic="replicas"}[2m])
-                unless on (paxos_cluster) ALERTS{alertname="PaxosReplicasDiffer"}
+                unless on (paxos_cluster) ALERTS{alertname="PaxosReplicasDiffer", alertstate="firing"}
           ) > 0
         for: 5m
         labels: { severity: warning }

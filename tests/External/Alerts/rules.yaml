@@ -356,6 +356,25 @@ tests:
         exp_samples:
           - { labels: '{alertname="PaxosProblem"}', value: 1 }
           - { labels: '{alertname="PaxosNodeNotices"}', value: 1 }
+  - name: an alert that is only pending does not silence a notice
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x90'
+      - series: 'paxos_notices{paxos_cluster="shop", paxos_node="a", paxos_topic="storage"}'
+        values: '1x90'
+      - series: 'paxos_notices{paxos_cluster="shop", paxos_node="a", paxos_topic="peers"}'
+        values: '1x90'
+      - series: 'paxos_log_problem{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0 0 1 0 0 1 0 0 1 0 0'
+      - series: 'paxos_node_notices{paxos_cluster="shop", paxos_node="a"}'
+        values: '0 0 1 0 0 1 0 0 1 0 0'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_topic) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="PaxosNotice", paxos_topic="storage"}', value: 1 }
+          - { labels: '{alertname="PaxosNotice", paxos_topic="peers"}', value: 1 }
   - name: a rollout fires only if it does not end
     interval: 1m
     input_series:
