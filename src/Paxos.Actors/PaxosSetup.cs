@@ -118,7 +118,8 @@ public sealed class PaxosSetup : Setup
     }
 
     /// <summary>Serves only these users, apart from the members. The cluster keeps them.</summary>
-    internal PaxosSetup WithUsers(UserDirectory users) => new(WithMachine(UserDirectory.Group, users.NewMachine, UserFormat.Changes)) { Users = users };
+    internal PaxosSetup WithUsers(UserDirectory users) =>
+        new(WithMachine(UserDirectory.Group, users.NewMachine, UserFormat.Changes)) { Users = users };
 
     /// <summary>
     /// Adds a network listener, for example for a protocol of the app. It starts with the node, and is disposed before the actor system

@@ -40,7 +40,8 @@ internal sealed class DecisionReception(NodeContext node, IActorRef endpoint, De
                 _ = box.AnswerAsync(call.Id, () => RetireAsync(retire, $"{(user is null ? "A client" : $"User {user.Name}")} at {client}"));
                 break;
             case Proto.Call.CallOneofCase.Wait:
-                var page = WaitsOf(box.Number, call.Wait, user).NextAsync(call.Wait, name => user?.May(Access.Read, name, isPrefix: false) != false);
+                var page = WaitsOf(box.Number, call.Wait, user)
+                    .NextAsync(call.Wait, name => user?.May(Access.Read, name, isPrefix: false) != false);
                 _ = box.AnswerAsync(call.Id, async () => new Proto.Reply { Waits = await page.ConfigureAwait(false) });
                 break;
         }

@@ -47,7 +47,8 @@ internal static class RegisterAccess
     /// <summary>Closes the user's sessions that have a key which the user may not write. Renewals would keep such a key alive.</summary>
     public static async Task CloseForbiddenSessionsAsync(User user, ReplicatedRegisters registers, CancellationToken ct)
     {
-        var forbidden = await registers.Calls.FindSessionsAsync(user.Name, key => !user.May(Access.Write, key, isPrefix: false), ct).ConfigureAwait(false);
+        var forbidden = await registers.Calls.FindSessionsAsync(user.Name, key => !user.May(Access.Write, key, isPrefix: false), ct)
+            .ConfigureAwait(false);
         foreach (var some in forbidden.Chunk(ClosesAtOnce))
             await Task.WhenAll(some.Select(CloseAsync)).ConfigureAwait(false);
 

@@ -59,7 +59,8 @@ internal sealed record User
         if (May(access, key, isPrefix))
             return null;
         var permission = access.ToString().ToLowerInvariant();
-        return $"User {Name} has no permission '{permission}' for {(key.Length == 0 ? "all keys" : $"'{(isPrefix ? Permission.OfPrefix(key) : key)}'")}. "
+        var keys = key.Length == 0 ? "all keys" : $"'{(isPrefix ? Permission.OfPrefix(key) : key)}'";
+        return $"User {Name} has no permission '{permission}' for {keys}. "
             + $"An admin replaces all permissions of a user with 'paxos users set {Name} --{permission} KEYS ...'.";
     }
 

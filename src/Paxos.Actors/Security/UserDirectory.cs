@@ -141,12 +141,15 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     }
 
     /// <exception cref="ArgumentException">The user is invalid, or has a permission that the log rules lack.</exception>
-    public async Task<bool> ChangeAsync(UserChange change, CancellationToken ct, string? idempotencyKey = null, CallOptions options = default)
+    public async Task<bool> ChangeAsync(
+        UserChange change, CancellationToken ct, string? idempotencyKey = null, CallOptions options = default)
     {
         if (change.After?.Permissions.FirstOrDefault(Permission.IsFolder) is { } folder)
             await DemandFoldersAsync(folder, ct).ConfigureAwait(false);
-        var log = machine is StateMachineClient<UserChange, bool> client ? client.With(options) : (IStateMachineClient<UserChange, bool>)machine!;
-        return await log.ApplyAsync(change, idempotencyKey, ct).ConfigureAwait(false);
+        var applied = machine is StateMachineClient<UserChange, bool> client
+            ? client.With(options).ApplyAsync(change, idempotencyKey, ct)
+            : machine!.ApplyAsync(change, idempotencyKey, ct);
+        return await applied.ConfigureAwait(false);
     }
 
     // A folder also reaches the log of the leases. That needs no check of its own, because all members support the rules of any group.
@@ -157,8 +160,9 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
         if (logRules() < LogRules.Folders)
         {
             throw new ArgumentException(
-                $"The permission '{folder}' needs log rules {LogRules.Folders}. Upgrade and start all members, without paxos.log.newest-rules. "
-                + $"Until then, write '{folder}/' for the keys in that folder, or '{folder}*' for all keys that begin with '{folder}'.");
+                $"The permission '{folder}' needs log rules {LogRules.Folders}. Upgrade and start all members, without "
+                + $"paxos.log.newest-rules. Until then, write '{folder}/' for the keys in that folder, or '{folder}*' for all keys that "
+                + $"begin with '{folder}'.");
         }
     }
 

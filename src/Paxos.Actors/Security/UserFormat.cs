@@ -19,8 +19,9 @@ internal static class UserFormat
     {
         public override IReadOnlyList<string> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         [
-            .. JsonElement.ParseValue(ref reader).EnumerateArray().Select(stored =>
-                stored.ValueKind == JsonValueKind.Object ? stored.Deserialize<StoredFolder>()!.Folder : Permission.OfPrefix(stored.GetString()!)),
+            .. JsonElement.ParseValue(ref reader).EnumerateArray().Select(stored => stored.ValueKind == JsonValueKind.Object
+                ? stored.Deserialize<StoredFolder>()!.Folder
+                : Permission.OfPrefix(stored.GetString()!)),
         ];
 
         public override void Write(Utf8JsonWriter writer, IReadOnlyList<string> value, JsonSerializerOptions options) =>

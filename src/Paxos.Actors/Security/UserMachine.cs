@@ -42,7 +42,8 @@ internal sealed class UserMachine(Action<ImmutableSortedDictionary<string, User>
 
     public override void Restore(Stream snapshot)
     {
-        users = Nobody.AddRange(JsonSerializer.Deserialize<User[]>(snapshot, UserFormat.Options)!.Select(user => KeyValuePair.Create(user.Name, user)));
+        var stored = JsonSerializer.Deserialize<User[]>(snapshot, UserFormat.Options)!;
+        users = Nobody.AddRange(stored.Select(user => KeyValuePair.Create(user.Name, user)));
         publish(users);
     }
 }

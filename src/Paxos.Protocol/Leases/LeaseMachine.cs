@@ -161,7 +161,9 @@ internal sealed class LeaseMachine : IStateMachine
 
     /// <param name="permissions">As in <see cref="LeaseCommand.Restricted"/>. Null: all leases.</param>
     private Claim? Find(ulong ticket, IReadOnlyList<string>? permissions) =>
-        claims.TryGetValue(ticket, out var claim) && (permissions is null || Permission.Covers(permissions, claim.Name, isPrefix: false)) ? claim : null;
+        claims.TryGetValue(ticket, out var claim) && (permissions is null || Permission.Covers(permissions, claim.Name, isPrefix: false))
+            ? claim
+            : null;
 
     private TicketState Renew(ulong ticket, IReadOnlyList<string>? permissions, ulong timeMs)
     {

@@ -25,7 +25,10 @@ public static class RegisterGroups
 
     /// <inheritdoc cref="RegisterMachine" path="/param"/>
     internal static IReadOnlyList<LogGroup> Create(PaxosSettings settings, Action<string, string>? onSessionKey = null) =>
-        [.. Enumerable.Range(0, settings.RegisterGroups).Select(index => new LogGroup(NameOf(index), () => new RegisterMachine(onSessionKey), settings))];
+    [
+        .. Enumerable.Range(0, settings.RegisterGroups)
+            .Select(index => new LogGroup(NameOf(index), () => new RegisterMachine(onSessionKey), settings)),
+    ];
 
     internal static ReplicatedRegisters Open(
         IReadOnlyList<LogGroup> groups, PaxosSettings settings, StatusBoard node, ILoggingAdapter logger)

@@ -151,8 +151,9 @@ internal static class UsersCommand
 
     private sealed class PermissionOptions
     {
-        private readonly Option<string[]> read =
-            Keys("--read", "Let the user read the key or name P, and all in the folder P/. P* means all that begin with P, and \"\" all. Can be repeated");
+        private readonly Option<string[]> read = Keys(
+            "--read",
+            "Let the user read the key or name P, and all in the folder P/. P* means all that begin with P, and \"\" all. Can be repeated");
 
         private readonly Option<string[]> write = Keys("--write", "Like --read, and let the user write them");
 

@@ -30,15 +30,19 @@ internal sealed class AccessGuard(UserDirectory users)
         (Access Access, string Key, bool IsPrefix)? needed = rule switch
         {
             Rule.Key => (isRead ? Access.Read : Access.Write, RequestTarget.Name(context), false),
-            Rule.Prefix =>
-                (HttpMethods.IsDelete(context.Request.Method) ? Access.Write : Access.Read, RequestTarget.Parameter(context, "prefix") ?? "", true),
+            Rule.Prefix => (
+                HttpMethods.IsDelete(context.Request.Method) ? Access.Write : Access.Read,
+                RequestTarget.Parameter(context, "prefix") ?? "",
+                true),
             Rule.ReadAll => (Access.Read, "", true),
             Rule.SomeAdmin when user.Admin.Count > 0 => null,
             Rule.User or Rule.CurrentUser => null,
             _ => (Access.Admin, "", true),
         };
         context.Features.Set(new Caller(user, users, needed));
-        return needed is var (access, key, isPrefix) && user.Refuse(access, key, isPrefix) is { } missing ? Problem.Forbidden(missing) : null;
+        return needed is var (access, key, isPrefix) && user.Refuse(access, key, isPrefix) is { } missing
+            ? Problem.Forbidden(missing)
+            : null;
     }
 
     private ValueTask<(User? User, string Refusal)> UserOfAsync(HttpContext context, bool mayBeRemoved)

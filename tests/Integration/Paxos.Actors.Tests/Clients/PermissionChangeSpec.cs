@@ -13,10 +13,11 @@ public sealed class PermissionChangeSpec
     [InlineData("b/x", false, false)]
     [InlineData("b/x", true, false)]
     [InlineData("a/x", false, true)]
-    public Task A_session_ends_if_a_late_write_gives_it_a_forbidden_key(string key, bool inTransaction, bool isKept) => VirtualTime.RunAsync(async () =>
+    public Task A_late_forbidden_key_ends_its_session(string key, bool inTransaction, bool isKept) => VirtualTime.RunAsync(async () =>
     {
         var users = new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock);
-        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, "paxos.registers.groups = 2", PaxosSetup.Empty.WithUsers(users));
+        await using var cluster = await SimulatedCluster.StartAsync(
+            nodes: 1, "paxos.registers.groups = 2", PaxosSetup.Empty.WithUsers(users));
         var registers = (ReplicatedRegisters)cluster["a"].Registers;
         await users.ChangeAsync(new UserChange("ann", null, Ann), default);
         // The node that takes these calls has not learned of the change.
@@ -40,7 +41,8 @@ public sealed class PermissionChangeSpec
     public Task A_folder_needs_log_rules_13() => VirtualTime.RunAsync(async () =>
     {
         var users = new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock);
-        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, "paxos.log.newest-rules = 12", PaxosSetup.Empty.WithUsers(users));
+        await using var cluster = await SimulatedCluster.StartAsync(
+            nodes: 1, "paxos.log.newest-rules = 12", PaxosSetup.Empty.WithUsers(users));
         Task<bool> AddAsync(string permission) => users.ChangeAsync(new UserChange("ann", null, Ann with { Read = [permission] }), default);
 
         var refusal = await Assert.ThrowsAsync<ArgumentException>(() => AddAsync("shop"));

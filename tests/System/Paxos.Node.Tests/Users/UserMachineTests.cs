@@ -48,7 +48,8 @@ public sealed class UserMachineTests
         await directory.ReadAsync(default);
 
         var again = directory.NewMachine();
-        directory.Open(new StandInUserLog(again, catchUp: () => again.Apply(new UserChange("ann", Ann, null), default)), StandInUserLog.Rules);
+        directory.Open(
+            new StandInUserLog(again, catchUp: () => again.Apply(new UserChange("ann", Ann, null), default)), StandInUserLog.Rules);
         again.Apply(new UserChange("ann", null, Ann), default);
         Assert.Null(await directory.FindAsync("ann", _ => true, mayBeRemoved: true, default));
     }

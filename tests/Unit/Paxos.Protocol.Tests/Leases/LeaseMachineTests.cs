@@ -149,7 +149,8 @@ public sealed class LeaseMachineTests
         foreach (var other in (string[])["other", "other/"])
         {
             Apply(400, new LeaseCommand.Restricted([other, permission], new LeaseCommand.Renew([1, 2, 3, 4])).Encode());
-            Assert.Equal(renewed.Split(' '), TicketState.Decode(output.Last).Where(state => state.IsValid).Select(state => names[state.Ticket - 1]));
+            var valid = TicketState.Decode(output.Last).Where(state => state.IsValid);
+            Assert.Equal(renewed.Split(' '), valid.Select(state => names[state.Ticket - 1]));
         }
     }
 
