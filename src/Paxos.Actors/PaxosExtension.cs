@@ -46,6 +46,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     private readonly NodeContext node;
     private readonly DataDirectory directory;
     private readonly PaxosSetup setup;
+    private readonly bool? usesTls;
     private readonly IActorRef endpoint;
     private readonly DecisionCalls decisions;
     private readonly DecisionLists lists;
@@ -66,6 +67,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         if (setup.Transport is null)
             RemotingCheck.Check(system, Settings);
+        var hasTls = new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl");
+        usesTls = Tls.Of(system) is { AcceptsBoth: true } ? null : hasTls;
         (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
         IsNew = !directory.IsFormed;
         var sessionKeys = setup.Users is null ? null : new SessionKeyCheck(setup.Users, node.Platform.Time);
@@ -190,7 +193,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     IStateMachineClient<TCommand, TResult> IPaxos.StateMachine<TCommand, TResult>(string name) => StateMachine<TCommand, TResult>(name);
 
     /// <summary>The current status of this node. Reading it never waits.</summary>
-    public NodeStatus Status => node.Status.Read();
+    public NodeStatus Status => node.Status.Read() with { UsesTls = usesTls };
 
     /// <summary>True if this node's acceptors of decisions answer, or if it has no vote. Specs wait for this after a start.</summary>
     internal bool AnswersProposers => node.Board.Decisions.OpenEpoch > 0 || !Status.Groups[0].Voters.Any(voter => voter.Id == node.Self.Id);

@@ -34,9 +34,6 @@ internal sealed class KeptLease
     /// <summary>The name in the state machine.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>Canceled when the app leaves the cluster of this lease. In another cluster, the ticket is somebody else's.</summary>
-    public CancellationToken ClusterLeft { get; init; }
-
     /// <summary>The fencing token. 0: the lease is not won yet.</summary>
     public ulong Token
     {

@@ -70,19 +70,18 @@ internal sealed class LeaseKeeper
         var (startedAt, outcome) = (Platform.Time.GetTimestamp(), "failed");
         var sentMs = clock.NowMs;
         var isInDoubt = false;
-        var cluster = calls.InThisCluster();
         LeaseAnswer answer;
         try
         {
             var asking = CallAsync(
-                cluster, command, LeaseMachine.TopicOf(attempt), ct, onFailure: failure => isInDoubt |= failure is OutcomeUnknownException);
+                command, LeaseMachine.TopicOf(attempt), ct, onFailure: failure => isInDoubt |= failure is OutcomeUnknownException);
             answer = LeaseAnswer.Decode(await asking.ConfigureAwait(false));
             outcome = answer.Ticket == 0 ? "refused" : answer.Token == 0 ? "queued" : "acquired";
         }
         // Even if a retry was refused, an earlier attempt that got no answer may have acquired the lease.
         catch (Exception e) when (e is OperationCanceledException || isInDoubt)
         {
-            var withdrawal = Platform.Time.Detached(() => WithdrawAsync(cluster, command, times.Timeout));
+            var withdrawal = Platform.Time.Detached(() => WithdrawAsync(command, times.Timeout));
             onWithdrawal?.Invoke(withdrawal);
             throw;
         }
@@ -92,7 +91,7 @@ internal sealed class LeaseKeeper
         }
         if (answer.Ticket == 0)
             return null;
-        var lease = new KeptLease(answer.Ticket, times, clock) { Name = name, ClusterLeft = cluster.Sessions.ClusterLeft() };
+        var lease = new KeptLease(answer.Ticket, times, clock) { Name = name };
         lock (gate)
         {
             leases.Add(lease);
@@ -126,9 +125,7 @@ internal sealed class LeaseKeeper
         using var holding = calls.Sessions.Holdings.Add();
         lease.End(null);
         lease.Releasing.TrySetResult();
-        var cluster = calls.InThisCluster();
-        if (!lease.ClusterLeft.IsCancellationRequested)
-            await CallAsync(cluster, new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
+        await CallAsync(new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <summary>Ends the lease here, and retries its release for at most the lease's timeout. The task never fails.</summary>
@@ -163,9 +160,8 @@ internal sealed class LeaseKeeper
     /// <inheritdoc cref="ReleaseAsync(KeptLease, CancellationToken)"/>
     public async Task ReleaseAsync(string name, string owner, CancellationToken ct)
     {
-        var cluster = calls.InThisCluster();
         if (await GetAsync(name, ct).ConfigureAwait(false) is { Ticket: > 0 } state && state.Owner == owner)
-            await CallAsync(cluster, new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
+            await CallAsync(new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <exception cref="OperationCanceledException">There was no answer.</exception>
@@ -177,11 +173,8 @@ internal sealed class LeaseKeeper
     {
         // A query may be newer than the notifications that follow it. Each token is the index of its grant.
         var (revision, lastToken) = (0UL, (ulong?)null);
-        var left = calls.Sessions.ClusterLeft();
         await foreach (var @event in WatchTopicAsync(LeaseMachine.TopicOf(name), isInternal: false, ct).ConfigureAwait(false))
         {
-            if (@event.Kind == TopicEventKind.Reset && left.IsCancellationRequested)
-                (revision, lastToken, left) = (0, null, calls.Sessions.ClusterLeft());
             if (@event.Kind == TopicEventKind.Progress || (@event.Kind == TopicEventKind.Notification && @event.Index <= revision))
                 continue;
             var answer = @event.Kind == TopicEventKind.Reset ? await QueryAsync(name, ct).ConfigureAwait(false) : @event.Notification;
@@ -202,18 +195,18 @@ internal sealed class LeaseKeeper
 
     // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second one.
     // If the repetition is the first copy to be applied, it holds the lease until the release that follows.
-    private async Task WithdrawAsync(IMachineCalls cluster, LeaseCommand.Acquire command, TimeSpan within)
+    private async Task WithdrawAsync(LeaseCommand.Acquire command, TimeSpan within)
     {
         using var holding = calls.Sessions.Holdings.Add();
         try
         {
             using var asking = new CancellationTokenSource(within, clock.Time);
             var key = LeaseMachine.TopicOf(command.Process);
-            var answer = LeaseAnswer.Decode(await CallAsync(cluster, command, key, asking.Token).ConfigureAwait(false));
+            var answer = LeaseAnswer.Decode(await CallAsync(command, key, asking.Token).ConfigureAwait(false));
             if (answer.Ticket == 0)
                 return;
             using var releasing = new CancellationTokenSource(within, clock.Time);
-            await CallAsync(cluster, new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
+            await CallAsync(new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (IsFailedCall(e))
         {
@@ -224,11 +217,10 @@ internal sealed class LeaseKeeper
     private Task<Value> QueryAsync(string name, CancellationToken ct) =>
         RetryAsync(() => calls.QueryAsync(LeaseMachine.Question(name), isLocal: false, ct), ct);
 
-    private Task<Value> CallAsync(
-        IMachineCalls cluster, LeaseCommand command, string? key, CancellationToken ct, Action<PaxosException>? onFailure = null)
+    private Task<Value> CallAsync(LeaseCommand command, string? key, CancellationToken ct, Action<PaxosException>? onFailure = null)
     {
         var encoded = command.Encode();
-        return RetryAsync(() => cluster.ApplyAsync(encoded, key, ct), ct, onFailure);
+        return RetryAsync(() => calls.ApplyAsync(encoded, key, ct), ct, onFailure);
     }
 
     private async Task<T> RetryAsync<T>(Func<Task<T>> call, CancellationToken ct, Action<PaxosException>? onFailure = null)
@@ -309,12 +301,11 @@ internal sealed class LeaseKeeper
 
     private async Task RenewAsync(KeptLease[] renewed, CancellationToken ct)
     {
-        var cluster = calls.InThisCluster();
-        foreach (var some in renewed.Where(lease => !lease.ClusterLeft.IsCancellationRequested).Chunk(LeaseCommand.MaxTickets))
+        foreach (var some in renewed.Chunk(LeaseCommand.MaxTickets))
         {
             var sentMs = clock.NowMs;
             var command = new LeaseCommand.Renew([.. some.Select(lease => lease.Ticket)]);
-            var renewal = cluster.ApplyAsync(command.Encode(), null, ct, new CallOptions { IsRenewal = true });
+            var renewal = calls.ApplyAsync(command.Encode(), null, ct, new CallOptions { IsRenewal = true });
             var states = TicketState.Decode(await renewal.ConfigureAwait(false));
             foreach (var (lease, state) in some.Zip(states))
             {
@@ -360,7 +351,7 @@ internal sealed class LeaseKeeper
     {
         var holdings = calls.Sessions.Holdings;
         using var holding = holdings.Add();
-        using var unrenewable = CancellationTokenSource.CreateLinkedTokenSource(lease.ClusterLeft, holdings.Ending, calls.Sessions.Stopped);
+        using var unrenewable = CancellationTokenSource.CreateLinkedTokenSource(holdings.Ending, calls.Sessions.Stopped);
         await using (unrenewable.Token.Register(() => lease.End(LossReason.Expired)).ConfigureAwait(false))
             await lease.Ended.ConfigureAwait(false);
         lock (gate)

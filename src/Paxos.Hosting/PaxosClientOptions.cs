@@ -9,12 +9,13 @@ public sealed class PaxosClientOptions
     /// <summary>The name of the members' actor systems. The default is <c>paxos</c>.</summary>
     public string? System { get; set; }
 
-    /// <summary>
-    /// The members' <see cref="PaxosOptions.Cluster"/>. The app then uses only members that confirm this name.
-    /// </summary>
+    /// <summary>The members' <see cref="PaxosOptions.Cluster"/>, with the same default. The app uses no cluster of another name.</summary>
     public string? Cluster { get; set; }
 
-    /// <summary>The addresses of some members' remoting, each as HOST:PORT. Without <see cref="Discovery"/>, they must be set here or in HOCON.</summary>
+    /// <summary>
+    /// The addresses of some members' remoting, each as HOST:PORT. Without <see cref="Discovery"/>, they must be set here or in HOCON. A
+    /// configuration may have them as one text with commas, which replaces the whole list of an earlier file.
+    /// </summary>
     public IList<string>? Contacts { get; set; }
 
     /// <summary>How the app finds more contacts.</summary>

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Configuration;
 using Paxos.Actors;
@@ -27,6 +26,7 @@ internal static partial class StrictBinder
         {
             throw new PaxosConfigurationException(e.Message, e);
         }
+        ListText.Bind(section, options);
         configure?.Invoke(options);
         return options;
     }
@@ -48,10 +48,10 @@ internal static partial class StrictBinder
     {
         if (type == typeof(string) || type.IsValueType)
             CheckScalar(entry, type);
-        else if (entry.Value is { Length: > 0 })
-            throw Wrong(entry, $"has a single value, but needs {(type == typeof(IList<string>) ? "a list" : "a section")}");
-        else if (type.IsAssignableTo(typeof(IEnumerable)))
+        else if (ListText.Fits(type))
             entry.GetChildren().ToList().ForEach(item => CheckScalar(item, typeof(string)));
+        else if (entry.Value is { Length: > 0 })
+            throw Wrong(entry, "has a single value, but needs a section");
         else
             CheckKeys(entry, type);
     }

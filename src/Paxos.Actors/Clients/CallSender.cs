@@ -172,7 +172,7 @@ internal sealed class CallSender(
     {
         var message = New();
         (message.Certificate, message.Token, message.Lineage) = (certificate, settings.Token, FormationFormat.ToProto(cluster.Lineage));
-        message.Cluster = settings.Cluster ?? "";
+        message.Cluster = settings.Cluster;
         return message;
     }
 

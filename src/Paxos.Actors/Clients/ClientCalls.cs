@@ -24,7 +24,6 @@ internal sealed class ClientCalls
     private readonly IActorRef actor;
     private readonly KnownCluster cluster;
     private readonly CancellationToken ended;
-    private readonly CancellationToken boundTo;
 
     /// <param name="clock">The clock for sessions and leases. Null: the platform's.</param>
     public ClientCalls(ActorSystem system, ClientSettings settings, TimeProvider? clock)
@@ -36,17 +35,7 @@ internal sealed class ClientCalls
         ended = ending.Token;
         system.RegisterOnTermination(ending.Cancel);
         var platform = Platform.Of(system);
-        Sessions = new SessionContext(settings.OperationTimeout, settings.SessionMaxInFlight, clock ?? platform.Time, platform, ended)
-        {
-            ClusterLeft = () => cluster.Left,
-        };
-    }
-
-    private ClientCalls(ClientCalls other)
-    {
-        (actor, ended, Patience, boundTo) = (other.actor, other.ended, other.Patience, other.Sessions.ClusterLeft());
-        cluster = other.cluster;
-        Sessions = other.Sessions with { ClusterLeft = () => boundTo };
+        Sessions = new SessionContext(settings.OperationTimeout, settings.SessionMaxInFlight, clock ?? platform.Time, platform, ended);
     }
 
     /// <summary>The timeout of a watch whose member no longer serves the group.</summary>
@@ -59,9 +48,6 @@ internal sealed class ClientCalls
 
     /// <summary>What the app still needs to be ready, or null.</summary>
     public string? Missing => OwnNode?.Missing() ?? cluster.Missing;
-
-    /// <inheritdoc cref="IMachineCalls.InThisCluster"/>
-    public ClientCalls InThisCluster() => new(this);
 
     /// <inheritdoc cref="IPaxos.ReadyAsync"/>
     public async Task ReadyAsync(CancellationToken ct)
@@ -169,7 +155,7 @@ internal sealed class ClientCalls
         ThrowIfEnded();
         // The other commands renew or close something, which may happen twice.
         call.IsNumbered = isLimited && call.CallCase is Proto.Call.CallOneofCase.Command or Proto.Call.CallOneofCase.MachineCommand;
-        var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal, ClusterLeft = boundTo };
+        var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal };
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);
         await using var whenEnded = ended.UnsafeRegister(

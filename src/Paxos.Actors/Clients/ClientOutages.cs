@@ -23,7 +23,8 @@ internal sealed class ClientOutages(ActorSystem system, ClientSettings settings,
     // True if the client has had no member for longer than a failover takes.
     private bool IsLasting => Now - servedAt > settings.SilentAfter;
 
-    public void OnTick(SelectedMember? home)
+    /// <param name="isUndecided">True: members answer, but the client has not chosen a cluster.</param>
+    public void OnTick(SelectedMember? home, bool isUndecided)
     {
         Quarantines = home is null ? members.QuarantineProblem : null;
         quarantinedAt = Quarantines is null ? null : quarantinedAt ?? Now;
@@ -36,7 +37,7 @@ internal sealed class ClientOutages(ActorSystem system, ClientSettings settings,
             if (warnings.End(Key))
                 log.Info("The member at {0} answers, and gets the calls.", address);
         }
-        else if (IsLasting)
+        else if (IsLasting && !isUndecided)
         {
             var known = string.Join(", ", members.All);
             warnings.Warn($"No member of the cluster answers. The contacts are {(known is "" ? "unknown" : known)}.", Key);

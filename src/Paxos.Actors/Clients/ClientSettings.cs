@@ -44,11 +44,10 @@ internal sealed class ClientSettings
             ?? throw reader.Wrong("contacts", $"has '{contact}', which is no address: write HOST:PORT of a member's remoting"))];
         if (Contacts.IsEmpty && discovery is null)
             throw reader.Wrong("contacts", "is empty: name HOST:PORT of the members' remoting, or set paxos.client.discovery");
-        Cluster = reader.Text("cluster") is "" ? null : reader.Id("cluster");
+        Cluster = (reader.Text("cluster") is "" ? new SettingReader(paxos, "paxos") : reader).Id("cluster");
         Token = reader.Text("token");
         if (Token.Length > 0 && !new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl"))
             throw reader.Wrong("token", "is set, but would be sent without encryption. Turn on akka.remote.dot-netty.tcp.enable-ssl");
-        RefusesOtherClusters = reader.Flag("refuse-other-clusters");
         OperationTimeout = reader.Timer("operation-timeout");
         MaxInFlight = reader.AtLeastOne("max-in-flight");
         MaxInFlightBytes = reader.AtLeastOne("max-in-flight-bytes");
@@ -68,8 +67,8 @@ internal sealed class ClientSettings
     /// <summary>The name of the members' actor system.</summary>
     public string SystemName { get; }
 
-    /// <summary>The name that a member must confirm. Null: any cluster will do.</summary>
-    public string? Cluster { get; }
+    /// <summary>The name that a member must confirm.</summary>
+    public string Cluster { get; }
 
     /// <summary>Null: discovery is off.</summary>
     public AddressSource? Discovery { get; }
@@ -78,8 +77,6 @@ internal sealed class ClientSettings
     public string Token { get; }
 
     public QuarantineSettings Quarantine { get; }
-
-    public bool RefusesOtherClusters { get; }
 
     public TimeSpan OperationTimeout { get; }
 

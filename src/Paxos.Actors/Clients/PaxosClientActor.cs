@@ -56,6 +56,8 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private SelectedMember? Home => routes.Home;
 
+    private string? WhyNoMember => choice.Problem ?? members.DiscoveryProblem;
+
     private TimeSpan TickInterval => settings.PingInterval / 2;
 
     // A little less than a tick, because ticks are not exact.
@@ -81,9 +83,6 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case PendingCall { ClusterLeft.IsCancellationRequested: true } call:
-                call.Fail(LeftBehind(call));
-                break;
             case PendingCall call:
                 OnCall(call);
                 break;
@@ -107,7 +106,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
                 members.OnDiscovered(found, Home);
                 break;
             case ChoiceIsDue:
-                Follow(choice.MakeFirst());
+                ChooseCluster();
                 break;
             case Tick:
                 OnTick();
@@ -115,7 +114,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         }
         if (message is not Flush)
             FlushSoon();
-        cluster.Missing = Home is null ? outages.Quarantines ?? choice.WhyIgnored ?? KnownCluster.NoMember
+        cluster.Missing = Home is null ? outages.Quarantines ?? WhyNoMember ?? KnownCluster.NoMember
             : Home.Leader is null ? "The cluster has no leader." : null;
     }
 
@@ -159,30 +158,27 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
                 retries.OnReply(call, reply, address, replies.IsServing, Monotonic);
         }
         if (!replies.IsServing)
-        {
-            choice.OnRefusal(replies.Cluster, Monotonic);
             Abandon(address);
-        }
         else if (replies.Items.Count == 0)
-        {
             Screen(new MemberPong(replies, address, receptionist, Monotonic) { Place = members.PlaceOf(address) });
-        }
-        Follow(choice.OnAnswer(address, members.PlaceOf(address)));
+        choice.OnAnswer(address, members.PlaceOf(address));
+        ChooseCluster();
     }
 
     private void Screen(MemberPong pong)
     {
         var wasPending = choice.IsPending;
-        Follow(choice.OnPong(pong, hasMember: Home is not null));
-        if (choice.IsPending && !wasPending)
-            Timers.StartSingleTimer(nameof(ChoiceIsDue), new ChoiceIsDue(), ClusterChoice.Patience);
+        if (choice.Admits(pong))
+            OnPong(pong);
+        else if (choice.IsPending && !wasPending)
+            Timers.StartSingleTimer(nameof(ChoiceIsDue), new ChoiceIsDue(), FirstChoice.Patience);
     }
 
-    private void Follow(ChosenPongs chosen)
+    private void ChooseCluster()
     {
-        if (chosen.HasMoved)
-            OnMoved(chosen.Pongs[0].Address);
-        foreach (var pong in chosen.Pongs)
+        if (!choice.IsPending)
+            return;
+        foreach (var pong in choice.TryMakeFirst(Monotonic))
             OnPong(pong);
     }
 
@@ -198,12 +194,13 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         var member = routes.Hear(address, receptionist, Monotonic);
         var before = member == Home ? member.Leader : null;
         member.OnPong(heard, named);
-        if (Home is null || (Home != member && Home.IsWorseThan(address, named, pong.Standing.LeaderRound, IsSilent)))
+        var isRestore = Home is not null && heard.Lineage.Succeeds(Home.Lineage);
+        if (Home is null || isRestore || (Home != member && Home.IsWorseThan(address, named, pong.Standing.LeaderRound, IsSilent)))
         {
             if (Home is not null)
-                Leave(Home.Address, isFailing: IsSilent || Home.Leader is null);
+                Leave(Home.Address, isFailing: isRestore || IsSilent || Home.Leader is null);
             routes.Home = member;
-            choice.OnSelected(heard);
+            cluster.Lineage = heard.Lineage;
         }
         retries.Reroute(routes.All, Monotonic);
         if (routes.IsOwn(member))
@@ -228,21 +225,6 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         }
     }
 
-    private void OnMoved(Address member)
-    {
-        log.Error(
-            "No member of this app's cluster answers, and the node at {0} belongs to another cluster, with other data. The app uses that "
-            + "one from now on. Its sessions and locks end, and its watches are reset. To prevent this, set "
-            + "paxos.client.refuse-other-clusters = on.",
-            member);
-        foreach (var call in pending.Where(call => call.SentTo is not null || call.ClusterLeft.IsCancellationRequested))
-            pending.Take(call).Fail(LeftBehind(call));
-    }
-
-    private static PaxosException LeftBehind(PendingCall call) => call.SentTo is null
-        ? new NotAppliedException(NotAppliedReason.NotMember, "The call was for a cluster that this app has left for another one.")
-        : GivenUp(call, "the app has left that cluster for another one");
-
     private void Leave(Address address, bool isFailing)
     {
         if (routes.Find(address) is { } left)
@@ -262,7 +244,8 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private void OnTick()
     {
-        outages.OnTick(Home);
+        ChooseCluster();
+        outages.OnTick(Home, isUndecided: choice.IsPending);
         while (pending.TakeExpired(Monotonic) is { } expired)
             Expire(expired);
         sender.Requeue();
@@ -286,7 +269,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private void Expire(PendingCall call)
     {
-        var problem = outages.Quarantines ?? (Home is null ? choice.WhyIgnored ?? members.DiscoveryProblem : null);
+        var problem = outages.Quarantines ?? (Home is null ? WhyNoMember : null);
         if (call.Refusal is { } refusal && call.SentTo is null)
             call.Complete(refusal);
         else

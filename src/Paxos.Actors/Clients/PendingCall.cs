@@ -33,9 +33,6 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <inheritdoc cref="Log.CallOptions.IsRenewal"/>
     public bool IsRenewal { get; init; }
 
-    /// <summary>If it is canceled, the call belongs to a cluster that the client has left.</summary>
-    public CancellationToken ClusterLeft { get; init; }
-
     public int Bytes { get; } = call.CalculateSize();
 
     public Task<Proto.Reply> Done => done.Task;

@@ -63,8 +63,6 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
 
     public SessionContext Sessions => client.Sessions;
 
-    public IMachineCalls InThisCluster() => new RemoteMachine(client.InThisCluster(), name);
-
     public Task<Value> SendAsync(Command command, CancellationToken ct) => client.SendAsync(
         new Proto.Call { SessionCommand = ToProto(command.Encode()) },
         isLimited: command is Command.Apply,

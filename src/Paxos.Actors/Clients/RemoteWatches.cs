@@ -24,17 +24,13 @@ internal sealed class RemoteWatches(ClientCalls client)
     {
         var position = new WatchPosition(after, isPrefix);
         var since = new StrongBox<long?>();
-        var bound = client.InThisCluster();
         while (true)
         {
-            // Revisions of one cluster mean nothing in another, so the watch begins with a reset there.
-            if (bound.Sessions.ClusterLeft().IsCancellationRequested)
-                (bound, position) = (client.InThisCluster(), new WatchPosition(null, isPrefix));
             var next = new Proto.WatchNext { Id = (ulong)platform.Random.NextInt64(), Key = keyOrPrefix };
             (next.IsPrefix, next.IsLocal, next.IsInternal) = (isPrefix, mode.IsLocal, mode.IsInternal);
             if (position.Reopen() is { } from)
                 (next.HasAfter, next.After) = (true, from);
-            while (await NextAsync(bound, ask(next), mode, since, ct).ConfigureAwait(false) is { } page)
+            while (await NextAsync(ask(next), mode, since, ct).ConfigureAwait(false) is { } page)
             {
                 var isBehind = false;
                 foreach (var @event in page.Items)
@@ -59,12 +55,11 @@ internal sealed class RemoteWatches(ClientCalls client)
 
     /// <returns>Null: the watch begins again, at this member or at another one.</returns>
     /// <param name="since">When a series of refusals with <see cref="NotAppliedReason.NotMember"/> began, or null.</param>
-    private async Task<Proto.WatchPage?> NextAsync(
-        ClientCalls bound, Proto.Call next, WatchMode mode, StrongBox<long?> since, CancellationToken ct)
+    private async Task<Proto.WatchPage?> NextAsync(Proto.Call next, WatchMode mode, StrongBox<long?> since, CancellationToken ct)
     {
         try
         {
-            var page = (await bound.CallAsync(next, mayRepeat: false, ct, isLimited: !mode.IsInternal).ConfigureAwait(false)).Events;
+            var page = (await client.CallAsync(next, mayRepeat: false, ct, isLimited: !mode.IsInternal).ConfigureAwait(false)).Events;
             since.Value = null;
             return page;
         }

@@ -55,7 +55,7 @@ internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluste
             route.Detour = null;
     }
 
-    /// <summary>Returns the members that are silent for too long, or belong to a cluster that the client has left.</summary>
+    /// <summary>Returns the members that are silent for too long, or belong to a cluster that a restore has replaced.</summary>
     public List<Address> Lost(TimeSpan now) =>
         [.. heard.Values.Where(member => now - member.HeardAt > settings.SilentAfter || !IsOwn(member)).Select(member => member.Address)];
 

@@ -60,6 +60,9 @@ public sealed record NodeStatus(
     /// <summary>Problems and their remedies, such as a damaged file, two nodes with one id, or a majority without its disks.</summary>
     public IReadOnlyList<string> Notices { get; init; } = [];
 
+    /// <summary>True if the port for nodes and apps takes only TLS, and false if it takes none. Null: it takes both.</summary>
+    internal bool? UsesTls { get; init; }
+
     /// <summary>What the node still needs to be ready, and what to do. Null if it is ready.</summary>
     public string? Missing => Obstacle is { } obstacle ? string.Join(' ', Notices.Prepend(obstacle).Distinct()) : null;
 

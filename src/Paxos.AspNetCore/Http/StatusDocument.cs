@@ -8,6 +8,7 @@ namespace Paxos.AspNetCore.Http;
 /// <param name="Leader">The leader of the first group, if this node can reach it.</param>
 /// <param name="Settled"><see cref="NodeStatus.HasSettled"/>. Left out if it is false.</param>
 /// <param name="ZooKeeper">Left out if the node does not serve ZooKeeper's clients.</param>
+/// <param name="Tls"><see cref="NodeStatus.UsesTls"/>. Left out if it is null, and by release 0.4.0.</param>
 internal sealed record StatusDocument(
     string Cluster,
     string Node,
@@ -21,7 +22,8 @@ internal sealed record StatusDocument(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ZooKeeperDocument? ZooKeeper = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] HealingDocument? Healing = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Notices = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? PreferredLeaders = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? PreferredLeaders = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? Tls = null)
 {
     public static StatusDocument From(NodeStatus status, ZooKeeperDocument? zooKeeper) => new(
         status.Cluster,
@@ -36,7 +38,8 @@ internal sealed record StatusDocument(
         zooKeeper,
         HealingDocument.From(status.Healing),
         status.Notices.Count > 0 ? status.Notices : null,
-        status.PreferredLeaders.Count > 0 ? [.. status.PreferredLeaders.Select(node => node.ToString())] : null);
+        status.PreferredLeaders.Count > 0 ? [.. status.PreferredLeaders.Select(node => node.ToString())] : null,
+        status.UsesTls);
 
     public static string NameOf(NodeState state) => state switch
     {

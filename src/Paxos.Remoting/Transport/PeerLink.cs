@@ -23,6 +23,7 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
     private readonly Lock gate = new();
     private volatile bool isOpen;
     private volatile bool hasAnswered;
+    private volatile bool isReachable;
     private volatile string? problem;
     private int runningTests;
     private long testedAt;
@@ -43,6 +44,9 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
     public bool IsOpen => isOpen || Quarantine.Courier is not null;
 
     public bool HasAnswered => hasAnswered;
+
+    /// <summary>True if the address has accepted the last test, whether or not an actor answers there.</summary>
+    public bool IsReachable => isReachable;
 
     public string? Problem => problem;
 
@@ -157,6 +161,7 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
             newestResultOf = startedAt;
             sends = isOpen || finding == LinkFinding.Usable || (finding == LinkFinding.Doubtful && Now >= closedUntil);
             problem = sends ? null : why;
+            isReachable = finding == LinkFinding.Usable;
             if (runningTests == 0 || sends)
                 (last, held) = (held, null);
             if (sends && hasAnswered)

@@ -38,6 +38,9 @@ public sealed class SimulatedCluster : IAsyncDisposable
     // The nodes whose directories the spec may have changed.
     private readonly HashSet<string> exposed = [];
     private string systemName = "paxos";
+
+    // Hosted nodes have the name of their cluster in the options of the app, which a plain client does not see.
+    private string hostedName = "";
     private Action<string, ActorSystem, IPaxos>? startActors;
 
     private SimulatedCluster(int count, string settings, PaxosSetup setup, TimeSpan patience)
@@ -216,6 +219,8 @@ public sealed class SimulatedCluster : IAsyncDisposable
         machine.NewApp ??= NewApp;
         var started = cluster.StartNode(machine, Settings(more, isFounder ? "" : address), machine.Setup ?? setup);
         systemName = System(node).Name;
+        if (machine.NewApp is not null)
+            hostedName = started.Settings.Cluster;
         StartActorsOn(machine, startActors);
         return started;
     }
@@ -238,7 +243,8 @@ public sealed class SimulatedCluster : IAsyncDisposable
         var machine = cluster.Machines.GetValueOrDefault(name) is { Disk: null } known ? Stopped(known) : Add(name, hasDisk: false);
         Network.KnowApp(name);
         var contacts = $"paxos.client.contacts = [{string.Join(", ", Names.Select(node => $"\"{VirtualCluster.AddressOf(node)}\""))}]";
-        var settings = Settings(more, $"{contacts}\npaxos.client.system = {systemName}");
+        var named = machine.NewApp is null && hostedName is not "" ? $"paxos.cluster = \"{hostedName}\"" : "";
+        var settings = Settings(more, $"{contacts}\npaxos.client.system = {systemName}\n{named}");
         var started = cluster.StartApp(machine, settings, setup ?? machine.Setup ?? this.setup);
         StartActorsOn(machine, startActors);
         return started;

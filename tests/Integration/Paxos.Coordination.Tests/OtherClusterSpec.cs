@@ -8,36 +8,32 @@ namespace Paxos.Coordination.Tests;
 /// <summary>The only member is wiped, so an unrelated cluster answers at the client's contact.</summary>
 public sealed class OtherClusterSpec
 {
-    private static readonly TimeSpan Long = TimeSpan.FromHours(1);
-
     [Fact]
-    public Task A_client_ends_what_it_holds_and_touches_nothing_of_the_other_cluster() => VirtualTime.RunAsync(async () =>
+    public Task A_client_loses_its_lock_and_touches_nothing_of_the_other_cluster() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(1, "paxos.leases = on");
         var app = cluster.StartApp();
-        var held = await app.Lock("door", new() { Timeout = Long }).AcquireAsync();
-        var session = await app.Registers.OpenSessionAsync(Long);
-        for (var i = 0; i < 5; i++)
-            await app.Register<string>("lamps/old").WriteAsync("on");
+        var held = await app.Lock("door", new() { Timeout = TimeSpan.FromSeconds(10) }).AcquireAsync();
+        await app.Register<string>("lamps/old").WriteAsync("on");
         await using var view = await app.Registers.OpenViewAsync<string>("lamps/");
 
         await ExchangeAsync(cluster);
-        await using var other = await cluster["a"].Lock("door", new() { Timeout = Long }).AcquireAsync();
-        Assert.Equal(held.Token, other.Token);
+        await using var other = await cluster["a"].Lock("door").AcquireAsync();
         await cluster["a"].Register<string>("lamps/new").WriteAsync("on");
-        await cluster.UntilAsync(() => held.Lost.IsCancellationRequested && session.Ended.IsCancellationRequested, "the app has let go");
-        await cluster.UntilAsync(() => view.Current.Items.Keys.SequenceEqual(["lamps/new"]), "the view is reset");
+        await cluster.UntilAsync(() => held.Lost.IsCancellationRequested, "the app has lost its lock");
         await held.DisposeAsync();
-        Assert.Null(await app.Lock("door").TryAcquireAsync());
-        AssertError(cluster, "Its sessions and locks end");
+
+        Assert.Equal(["lamps/old"], view.Current.Items.Keys);
+        Assert.Null(await cluster["a"].Lock("door").TryAcquireAsync());
+        AssertError(cluster, "restart the app");
     });
 
     [Fact]
     [Trait("Tier", "ci")]
-    public Task With_the_setting_a_client_follows_a_recovery_but_refuses_another_cluster() => VirtualTime.RunAsync(async () =>
+    public Task A_client_follows_a_recovery_but_takes_another_cluster_only_after_its_restart() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(1);
-        var app = cluster.StartApp(more: "paxos.client.refuse-other-clusters = on");
+        var app = cluster.StartApp();
         await app.DecideAsync("color", "blue");
         await cluster.StopAsync("a");
         Directory.Move(cluster.DirectoryOf("a"), cluster.DirectoryOf("a") + "-old");
@@ -48,7 +44,9 @@ public sealed class OtherClusterSpec
         await ExchangeAsync(cluster);
         await Assert.ThrowsAsync<NotAppliedException>(() => app.DecideAsync("color", "red"));
         Assert.Null(await cluster["a"].ReadDecisionAsync("color"));
-        AssertError(cluster, "is ignored");
+        AssertError(cluster, "restart the app");
+        await cluster.StopAsync("app");
+        Assert.Equal("red", await cluster.StartApp().DecideAsync("color", "red"));
     });
 
     private static async Task ExchangeAsync(SimulatedCluster cluster)

@@ -64,7 +64,8 @@ public sealed class ConfigurationTests
     [InlineData("Paxos:Boostrap=true", "'Paxos:Boostrap' is unknown. Did you mean 'Bootstrap'?")]
     [InlineData("Paxos:Healing:Voter=3", "'Paxos:Healing:Voter' is unknown. Did you mean 'Voters'?")]
     [InlineData("Paxos:Healing=true", "needs a section")]
-    [InlineData("Paxos:Founders=a,b", "needs a list")]
+    [InlineData("Paxos:Members=host:1", "has 'host:1'. Write each member once")]
+    [InlineData("Paxos:Members=a=host:1,a=host:2", "has 'a=host:2'. Write each member once")]
     [InlineData("Paxos:Members:a:Address=host:1", "'Paxos:Members:a' is a section")]
     [InlineData("Paxos:OperationTimeout=10", "00:00:10")]
     [InlineData("Paxos:OperationTimeout=00:30", "'Paxos:OperationTimeout' is '00:30'")]
@@ -90,6 +91,42 @@ public sealed class ConfigurationTests
     public void A_client_reports_a_misspelled_key_too() => Assert.Contains(
         "Did you mean 'Contacts'?",
         Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxosClient(Section("Paxos:Contact:0=host:1"))).Message);
+
+    // Each argument after the first is one source, and a later source overrides an earlier one.
+    [Theory]
+    [InlineData("a:1 b:1", "=a:1, b:1,")]
+    [InlineData("dev:1", "=a:1,b:1", "=dev:1")]
+    [InlineData("dev:1", ":0=a:1 :1=b:1", "=dev:1")]
+    [InlineData("dev:1", "=a:1,b:1", ":0=dev:1")]
+    [InlineData("dev:1", ":0=a:1 :1=b:1", "=c:1,d:1", ":0=dev:1")]
+    [InlineData("", ":0=a:1 :1=b:1", "=")]
+    [InlineData("dev:1 b:1", ":0=a:1 :1=b:1", ":0=dev:1")]
+    public void A_text_with_commas_replaces_a_whole_list_and_is_replaced_whole(string contacts, params string[] sources)
+    {
+        var all = new ConfigurationBuilder();
+        foreach (var source in sources)
+            all.AddCommandLine([.. (source[0] == ':' ? source.Split(' ') : [source]).Select(entry => $"Paxos:Contacts{entry}")]);
+
+        var config = akka.WithPaxosClient(all.Build().GetSection("Paxos")).Configuration.Value;
+
+        Assert.Equal(contacts, string.Join(' ', config.GetStringList("paxos.client.contacts")));
+    }
+
+    [Fact]
+    public void A_text_and_a_list_in_one_source_are_refused() => Assert.Contains(
+        "'Paxos:Founders' is both a text and a list",
+        Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxos(Section("Paxos:Founders=a,b", "Paxos:Founders:0=c"))).Message);
+
+    [Fact]
+    public void A_text_replaces_all_members_of_an_earlier_source()
+    {
+        var all = new ConfigurationBuilder().AddCommandLine(["Members:a=host:1"]).AddCommandLine(["Members=b=dev:1, c=dev:2"]);
+
+        var members = akka.WithPaxos(all.Build()).Configuration.Value.GetConfig("paxos.members");
+
+        Assert.Equal(["b", "c"], members.Root.GetObject().Items.Keys);
+        Assert.Equal("dev:2", members.GetString("c.address"));
+    }
 
     private static IConfigurationSection Section(params string[] entries) =>
         new ConfigurationBuilder().AddCommandLine(entries).Build().GetSection("Paxos");

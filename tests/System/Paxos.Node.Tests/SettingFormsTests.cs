@@ -86,7 +86,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (On, "", "init bootstrap join http-users tls.accept-both tls.keep-addresses"),
         (On, "zookeeper.", "enforce.auth.enabled enforce-quota read-only-mode reconfig exists-needs-read"),
         (Off, "", "quarantine.bypass leases tls.check-node-ids election.spread-leaders zookeeper.require-certificate"),
-        (On, "", "quarantine.exit auto-join healing.enabled client.refuse-other-clusters"),
+        (On, "", "quarantine.exit auto-join healing.enabled"),
         (On, "", "single-node"),
         (On with { With = "paxos.single-node = on" }, "", "temporary-data"),
         (On with { With = Heals }, "healing.", "rejoin-after-restore"),

@@ -15,17 +15,12 @@ public sealed class RegisterView<T> : IAsyncDisposable
     private readonly SessionContext? context;
     private readonly CancellationTokenSource ending;
     private volatile Published published = new(RegisterViewState<T>.Empty);
-    private readonly Func<CancellationToken> clusterLeft;
-
-    // Canceled if the published state is of a cluster that the app has left.
-    private CancellationToken outdated;
     private bool isDisposed;
 
     private RegisterView(IRegisterStore store, string prefix, RegisterDecoder<T> decoder)
     {
         context = (store as IHasContext)?.Context;
         ending = CancellationTokenSource.CreateLinkedTokenSource(context?.Stopped ?? default);
-        clusterLeft = context?.ClusterLeft ?? (() => default);
         Task Start() => RunAsync(store, prefix, decoder, ending.Token).MayBeAbandoned();
         // An app's own store may depend on the ambient state, for example to choose a tenant.
         Completion = context is null ? Start() : context.Platform.Time.Detached(Start);
@@ -110,9 +105,8 @@ public sealed class RegisterView<T> : IAsyncDisposable
         {
             while (true)
             {
-                var left = clusterLeft();
-                ulong? after = IsLoaded(Current) && !outdated.IsCancellationRequested ? Current.Revision : null;
-                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, after, ct), decoder, left).ConfigureAwait(false);
+                ulong? after = IsLoaded(Current) ? Current.Revision : null;
+                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, after, ct), decoder).ConfigureAwait(false);
                 // A refused watch fails at once, so this loop would spin without a pause.
                 await Task.Delay(PauseBeforeRetry, IHasContext.PlatformOf(store).Time, ct).ConfigureAwait(false);
             }
@@ -128,16 +122,15 @@ public sealed class RegisterView<T> : IAsyncDisposable
     }
 
     // Returns normally when the watch should be opened again, and throws otherwise.
-    private async Task FollowAsync(IAsyncEnumerable<RegisterBatch> batches, RegisterDecoder<T> decoder, CancellationToken left)
+    private async Task FollowAsync(IAsyncEnumerable<RegisterBatch> batches, RegisterDecoder<T> decoder)
     {
         try
         {
             await foreach (var batch in batches.ConfigureAwait(false))
             {
                 var before = published;
-                if (left.IsCancellationRequested || (batch.Revision < before.State.Revision && !outdated.IsCancellationRequested))
+                if (batch.Revision < before.State.Revision)
                     return;
-                outdated = left;
                 published = new Published(before.State.After(batch, decoder));
                 before.IsReplaced.SetResult(true);
             }

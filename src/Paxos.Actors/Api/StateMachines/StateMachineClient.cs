@@ -61,7 +61,7 @@ internal class StateMachineClient<TCommand, TResult>(
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(timeout, MinTimeout);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout, MaxTimeout);
-        return new Session(this, await LogSession.OpenAsync(calls.InThisCluster(), timeout, ct).ConfigureAwait(false));
+        return new Session(this, await LogSession.OpenAsync(calls, timeout, ct).ConfigureAwait(false));
     }
 
     protected Task<T> Observed<TRequest, T>(TRequest request, bool isWrite, string? key, Task<T> outcome, CancellationToken ct) =>

@@ -7,11 +7,11 @@ using Paxos.Node.Client;
 namespace Paxos.Node.Bench;
 
 /// <summary>Sends operations over Akka.Remote, like an app. All clients of the process share one <see cref="PaxosClient"/>.</summary>
-internal sealed class ClientTarget(IEnumerable<string> contacts, string tls = "") : IBenchTarget
+internal sealed class ClientTarget(IEnumerable<string> contacts, string app = "") : IBenchTarget
 {
     private static readonly TimeSpan PauseBeforeReopening = TimeSpan.FromMilliseconds(100);
 
-    private readonly ClientSystem system = new(contacts, tls, "max-in-flight = 1000000");
+    private readonly ClientSystem system = new(contacts, app, "max-in-flight = 1000000");
 
     private PaxosClient Client => system.Paxos;
 
@@ -19,10 +19,7 @@ internal sealed class ClientTarget(IEnumerable<string> contacts, string tls = ""
     public async Task ConnectAsync(Uri endpoint, CancellationToken ct)
     {
         if (await ReadAsync(endpoint, "bench", Consistency.Local, ct) is Answer.Unsettled problem)
-        {
-            throw new UsageException(
-                $"the nodes do not answer over Akka.Remote. If they use TLS, add --certificate and --authority. {problem.Detail}");
-        }
+            throw new UsageException($"the nodes do not answer over Akka.Remote. {problem.Detail}");
     }
 
     public Task<Answer> DecideAsync(Uri endpoint, string name, byte[] value, CancellationToken ct) => AnswerAsync(async () =>

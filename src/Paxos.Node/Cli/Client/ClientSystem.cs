@@ -11,9 +11,9 @@ internal sealed class ClientSystem : IAsyncDisposable
     private readonly ActorSystem system;
 
     /// <param name="contacts">The members' addresses for Akka.Remote, as HOST:PORT.</param>
-    /// <param name="tls">The settings of TLS, as HOCON. Empty: the members use none.</param>
+    /// <param name="app">The name of the cluster and the settings of TLS, as HOCON.</param>
     /// <param name="settings">More settings of <c>paxos.client</c>.</param>
-    public ClientSystem(IEnumerable<string> contacts, string tls, string settings = "")
+    public ClientSystem(IEnumerable<string> contacts, string app, string settings = "")
     {
         // Any port will do, because the members answer over the connection that this process opens.
         var config = ConfigurationFactory.ParseString($$"""
@@ -24,7 +24,7 @@ internal sealed class ClientSystem : IAsyncDisposable
               contacts = [{{string.Join(", ", contacts.Select(contact => $"\"{contact}\""))}}]
               {{settings}}
             }
-            {{tls}}
+            {{app}}
             """).WithFallback(NodeConfiguration.Defaults);
         system = ActorSystem.Create("client", config);
         Paxos = PaxosClient.For(system);

@@ -3,6 +3,7 @@ using System.Reflection.PortableExecutable;
 using System.Text.Json;
 using Paxos.Actors;
 using Paxos.Actors.Registers;
+using Paxos.AspNetCore.Http;
 using Paxos.Node.Bench;
 using Paxos.Node.Client;
 
@@ -76,15 +77,16 @@ internal static class BenchCommand
                 if (watchCount > 0 && sizeBytes < BenchValues.StampBytes)
                     throw new UsageException($"--size: with --watches, each value contains the time of its write. Use {BenchValues.StampBytes} bytes or more.");
                 using var client = run.Connect();
-                var (endpoints, contacts, groupsInCluster) = await AnsweringAsync(client, run, ct);
+                var answers = await AnsweringAsync(client, run, ct);
+                List<Uri> endpoints = [.. answers.Select(answer => answer.Endpoint)];
+                // A node that is not ready may not know the groups yet.
+                var groupsInCluster = Math.Max(1, answers.Max(it => it.Status.Groups.Count(group => RegisterGroups.IsOne(group.Group))));
                 if (parsed.GetValue(groups) > groupsInCluster)
                 {
                     throw new UsageException(
                         $"--groups: {parsed.GetValue(groups)} is more than the cluster has. It has {groupsInCluster}, because paxos.registers.groups had this value at its first start.");
                 }
-                if (way == Client)
-                    await run.CheckAppCanConnectAsync(endpoints[0], ct);
-                await using IBenchTarget target = way == Http ? new HttpTarget(client) : new ClientTarget(contacts, run.AppSettings);
+                await using IBenchTarget target = way == Http ? new HttpTarget(client) : ClientOf(run, answers);
                 if (target is ClientTarget remote)
                     await remote.ConnectAsync(endpoints[0], ct);
                 var values = new BenchValues(sizeBytes, isStamped: watchCount > 0);
@@ -124,29 +126,31 @@ internal static class BenchCommand
         return program.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0;
     }
 
-    // A node that is down from the start would only cause errors, because each client always uses the same node.
-    private static async Task<(IReadOnlyList<Uri> Endpoints, IReadOnlySet<string> Contacts, int Groups)> AnsweringAsync(NodeClient client, ClientRun run, CancellationToken ct)
+    private static ClientTarget ClientOf(ClientRun run, List<(Uri Endpoint, StatusDocument Status)> answers)
     {
-        var answering = new List<Uri>();
+        if (answers.Select(answer => $"'{answer.Status.Cluster}'").Distinct().ToList() is { Count: > 1 } names)
+            throw new UsageException($"--endpoints: they belong to the clusters {string.Join(" and ", names)}. Choose one with --cluster.");
+        var voters = answers.SelectMany(answer => answer.Status.Groups.Take(1)).SelectMany(group => group.Configuration.Voters);
+        return new ClientTarget(voters.Select(voter => voter.Address).Distinct(), run.AppSettings(answers[0].Endpoint, answers[0].Status));
+    }
+
+    // A node that is down from the start would only cause errors, because each client always uses the same node.
+    private static async Task<List<(Uri Endpoint, StatusDocument Status)>> AnsweringAsync(
+        NodeClient client, ClientRun run, CancellationToken ct)
+    {
+        var answering = new List<(Uri, StatusDocument)>();
         var silent = new List<string>();
-        var contacts = new HashSet<string>();
-        // A node that is not ready may not know the groups yet.
-        var groups = 1;
         await foreach (var (endpoint, (_, status, problem)) in SideBySide.AskAsync(run.Endpoints, client.StatusAsync, ct))
         {
             if (status is null)
-            {
                 silent.Add($"{endpoint.ToText()}: {problem}");
-                continue;
-            }
-            answering.Add(endpoint);
-            groups = Math.Max(groups, status.Groups.Count(group => RegisterGroups.IsOne(group.Group)));
-            contacts.UnionWith(status.Groups.Take(1).SelectMany(group => group.Configuration.Voters).Select(voter => voter.Address));
+            else
+                answering.Add((endpoint, status));
         }
         if (answering.Count == 0)
             throw new UsageException($"--endpoints: {string.Join("; ", silent)}. Is a cluster running ('paxos up')?");
         if (silent.Count > 0)
             await run.Error.WriteLineAsync($"{run.Name}: measured without {string.Join("; ", silent)}");
-        return (answering, contacts, groups);
+        return answering;
     }
 }

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using Paxos.Actors.Settings;
+using Paxos.AspNetCore.Http;
 using Paxos.Node.Client;
 using Paxos.Node.Configuration;
 
@@ -23,40 +25,29 @@ internal sealed record ClientRun(
 
     public TextWriter Error => Terminal.Error;
 
-    /// <summary>The settings of an app that connects to the nodes over Akka.Remote, as HOCON.</summary>
-    public string AppSettings
-    {
-        get
-        {
-            var hocon = new StringBuilder(Tls.ToHocon());
-            // Without a certificate, the connection would not be encrypted.
-            if (Token is not null && Tls.Certificate is not null)
-                NodeConfiguration.Set(hocon, "paxos.client.token", Token);
-            if (Cluster is not null)
-                NodeConfiguration.Set(hocon, "paxos.client.cluster", Cluster);
-            return hocon.ToString();
-        }
-    }
-
     /// <summary>Returns the exit code for a command that was served, and whose condition did not hold.</summary>
     /// <param name="usual">The code without --detailed-exit-codes.</param>
     public int ConditionFalse(int usual) => HasDetailedExitCodes ? ExitCode.ConditionFalse : usual;
 
     public NodeClient Connect() => new(Tls, Token) { Cluster = Cluster };
 
-    /// <summary>Fails at once if the user has only a token. A cluster with users demands a certificate on its port for apps.</summary>
-    /// <exception cref="UsageException">The command would wait in vain.</exception>
-    public async Task CheckAppCanConnectAsync(Uri endpoint, CancellationToken ct)
+    /// <summary>Returns the settings of an app that connects to this node's cluster over Akka.Remote, as HOCON.</summary>
+    /// <param name="status">The answer of the endpoint.</param>
+    /// <exception cref="UsageException">The nodes use TLS, and the command has no certificate.</exception>
+    public string AppSettings(Uri endpoint, StatusDocument status)
     {
-        if (Tls.Certificate is not null || Token is null)
-            return;
-        using var anonymous = new NodeClient(Tls);
-        if ((await anonymous.StatusAsync(endpoint, ct)).IsRefused)
+        var usesTls = status.Tls ?? (Tls.Certificate is not null || endpoint.Scheme == Uri.UriSchemeHttps);
+        if (usesTls && Tls.Certificate is null)
         {
             throw new UsageException(
-                "--certificate is missing. This command connects to the nodes like an app, and a token alone opens only their HTTP port. "
+                "--certificate is missing. This command connects to the nodes like an app, and they use TLS on that port. "
                 + "Create a certificate with 'paxos certificates DIRECTORY NAME'.");
         }
+        var hocon = new StringBuilder(usesTls ? Tls.ToHocon() : $"paxos.insecure = [{OpenPort.Nodes}]\n");
+        if (usesTls && Token is not null)
+            NodeConfiguration.Set(hocon, "paxos.client.token", Token);
+        NodeConfiguration.Set(hocon, "paxos.client.cluster", status.Cluster);
+        return hocon.ToString();
     }
 
     /// <summary>Asks one node after another, and prints the answer or the failure.</summary>

@@ -97,7 +97,7 @@ internal static class LockCommand
         })).ToList();
         try
         {
-            await using var system = new ClientSystem(await ContactsAsync(run, interrupted.Token), run.AppSettings);
+            await using var system = await ConnectAsync(run, interrupted.Token);
             var (acquired, wasRefused) = await AcquireAsync(run, system, name, options, wait, interrupted.Token);
             await using var held = acquired;
             if (held is null)
@@ -132,8 +132,8 @@ internal static class LockCommand
         }
     }
 
-    // Returns the members' addresses for Akka.Remote, from the first node that answers.
-    private static async Task<IReadOnlyList<string>> ContactsAsync(ClientRun run, CancellationToken ct)
+    // Returns a client for the cluster of the first node that answers.
+    private static async Task<ClientSystem> ConnectAsync(ClientRun run, CancellationToken ct)
     {
         using var client = run.Connect();
         var problems = new List<string>();
@@ -141,10 +141,7 @@ internal static class LockCommand
         {
             var status = answer.Status;
             if (status is { Groups: [var first, ..] groups } && groups.Any(group => group.Group == LeaseGroup.Name))
-            {
-                await run.CheckAppCanConnectAsync(endpoint, ct);
-                return [.. first.Configuration.Voters.Select(voter => voter.Address)];
-            }
+                return new ClientSystem(first.Configuration.Voters.Select(voter => voter.Address), run.AppSettings(endpoint, status));
             if (answer.IsRefused)
                 throw new UsageException($"{answer.Endpoint} refuses this user: {answer.Problem}{(run.Tls.Certificate is null ? " This command needs --certificate." : "")}");
             if (status is { Groups.Count: > 0 })
@@ -232,9 +229,7 @@ internal static class LockCommand
         }
         catch (OperationCanceledException e)
         {
-            why = run.Tls.Certificate is null && run.Endpoints.Any(endpoint => endpoint.Scheme == Uri.UriSchemeHttps)
-                ? "If the nodes use TLS between each other, this command needs --certificate and --authority. Without them, it waits in vain."
-                : $"The cluster does not answer: {e.Message}";
+            why = $"The cluster does not answer: {e.Message}";
         }
         if (!ct.IsCancellationRequested)
             await run.Error.WriteLineAsync($"{run.Name}: waiting for the lock '{name}'. {why}");

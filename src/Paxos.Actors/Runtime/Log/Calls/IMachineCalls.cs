@@ -18,9 +18,6 @@ internal interface IMachineCalls : ISessionCalls, IRevocable
     /// <param name="after">The last index that the caller has seen. Null: the watch begins with a reset.</param>
     IAsyncEnumerable<TopicEvent> WatchAsync(
         string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct, WatchMode mode = default);
-
-    /// <summary>Returns calls that fail instead of reaching another cluster than the one that the process uses now.</summary>
-    IMachineCalls InThisCluster() => this;
 }
 
 /// <summary>The calls with which a <see cref="LogSession"/> reaches its log.</summary>
@@ -49,7 +46,4 @@ internal sealed record SessionContext(
 
     /// <summary>True if the process is a member. A client can go to another member if its own has failed.</summary>
     public bool IsMember { get; init; }
-
-    /// <summary>Returns a token that is canceled when a client leaves its present cluster for an unrelated one.</summary>
-    public Func<CancellationToken> ClusterLeft { get; init; } = () => default;
 }

@@ -221,8 +221,6 @@ internal sealed class LogSession
             .ConfigureAwait(false);
         await using var whenStopped = context.Stopped.UnsafeRegister(static session => ((LogSession)session!).End(), this)
             .ConfigureAwait(false);
-        await using var whenLeft = context.ClusterLeft().UnsafeRegister(static session => ((LogSession)session!).End(), this)
-            .ConfigureAwait(false);
         await Task.Delay(Timeout.InfiniteTimeSpan, context.Platform.Time, Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // Only the owner may close the session, because it may still use a lock of the session.
         if (isEndedByStop)

@@ -19,7 +19,7 @@ internal static class SessionWithdrawal
         if (!opening.IsCompletedSuccessfully && opening.Exception?.InnerException is not OutcomeUnknownException)
             return;
         using var limit = new CancellationTokenSource(TimeSpan.FromMilliseconds(open.TimeoutMs), context.Platform.Time);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, context.Stopped, context.ClusterLeft());
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, context.Stopped);
         try
         {
             // A repetition returns the number of the same session. If it is the first copy to be applied, it opens the session.
