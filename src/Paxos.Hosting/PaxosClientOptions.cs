@@ -33,7 +33,7 @@ public sealed class PaxosClientOptions
     /// <summary>The file with the trusted CAs, such as <c>authority.pem</c>. The default is the CAs of the operating system.</summary>
     public string? Authority { get; set; }
 
-    /// <summary>False: the client does not start without TLS. Otherwise, a client without a certificate uses plain TCP.</summary>
+    /// <summary>True: the client may call other machines without TLS. Use it only on a private network.</summary>
     public bool? Insecure { get; set; }
 
     /// <summary>How long an operation may take.</summary>

@@ -85,8 +85,8 @@ public static class PaxosHostingExtensions
     }
 
     /// <summary>
-    /// Lets the app call a Paxos cluster of which it is not a member. Remoting is turned on, with the settings that Paxos recommends, and
-    /// listens on any free port. Settings that the app has made before override this.
+    /// Lets the app call a Paxos cluster of which it is not a member. Remoting is turned on, with the settings that Paxos recommends. It
+    /// listens on a free port of 127.0.0.1, unless the app chooses a host or a port, or uses Akka.Cluster.
     /// </summary>
     public static AkkaConfigurationBuilder WithPaxosClient(this AkkaConfigurationBuilder builder, PaxosClientOptions options)
     {
@@ -94,8 +94,8 @@ public static class PaxosHostingExtensions
         builder.AddHocon(options.ToHocon(), HoconAddMode.Prepend);
         builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("port", 0)), HoconAddMode.Append);
         TlsOptions.AddFiles(builder, options.Certificate, options.Authority);
-        if (options.Insecure == false)
-            builder.WithGuard(TlsOptions.Require);
+        if (options.Insecure is { } isInsecure)
+            TlsOptions.SetInsecure(builder, isInsecure);
         return builder.WithGuard(ClientSettings.Check).WithDefaults().WithPaxosExtension<PaxosClientProvider>(options.WaitUntilReady);
     }
 

@@ -78,7 +78,7 @@ public sealed class PaxosOptions
     /// </summary>
     public string? Certificate { get; set; }
 
-    /// <summary>The file with the trusted CAs, such as <c>authority.pem</c>. The default is the CAs of the operating system.</summary>
+    /// <summary>The file with the trusted CAs, such as <c>authority.pem</c>. A node with TLS needs it.</summary>
     public string? Authority { get; set; }
 
     /// <summary>

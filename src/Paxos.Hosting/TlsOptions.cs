@@ -1,6 +1,4 @@
-using Akka.Actor;
 using Akka.Hosting;
-using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 
 namespace Paxos.Hosting;
@@ -22,17 +20,10 @@ internal static class TlsOptions
             builder.AddHocon(Hocon.Section("paxos.tls", ("authority", authority)), HoconAddMode.Prepend);
     }
 
-    /// <summary>Permits or forbids plain TCP between the nodes. Other ports keep their permissions.</summary>
+    /// <summary>Permits or forbids plain TCP for remoting. Other ports keep their permissions.</summary>
     public static void SetInsecure(AkkaConfigurationBuilder builder, bool isInsecure)
     {
         var others = (SettingReader.TextsOf(builder.Configuration.Value.GetValue("paxos.insecure")) ?? []).Except([OpenPort.Nodes]);
         builder.AddHocon(Hocon.Section("paxos", ("insecure", isInsecure ? others.Append(OpenPort.Nodes) : others)), HoconAddMode.Prepend);
-    }
-
-    /// <exception cref="PaxosConfigurationException">TLS is off.</exception>
-    public static void Require(ActorSystem system)
-    {
-        if (!system.Settings.Config.GetBoolean($"{Transport}.enable-ssl"))
-            throw new PaxosConfigurationException("The option Insecure is false, but TLS is off. Set Certificate and Authority.");
     }
 }

@@ -14,8 +14,10 @@ namespace Paxos.Actors.Clients;
 internal sealed class ClientSettings
 {
     private const string Path = "paxos.client";
+    private const string Danger = "send messages to the actors of this app";
 
     private readonly DiscoverySettings? discovery;
+    private readonly bool mayLeaveMachine;
 
     /// <exception cref="PaxosConfigurationException">A setting is wrong. The message names it.</exception>
     public ClientSettings(ActorSystem system, Config section)
@@ -46,8 +48,15 @@ internal sealed class ClientSettings
             throw reader.Wrong("contacts", "is empty: name HOST:PORT of the members' remoting, or set paxos.client.discovery");
         Cluster = (reader.Text("cluster") is "" ? new SettingReader(paxos, "paxos") : reader).Id("cluster");
         Token = reader.Text("token");
-        if (Token.Length > 0 && !new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl"))
+        var hasTls = new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl");
+        if (Token.Length > 0 && !hasTls)
             throw reader.Wrong("token", "is set, but would be sent without encryption. Turn on akka.remote.dot-netty.tcp.enable-ssl");
+        var insecure = new SettingReader(paxos, "paxos").Words("insecure");
+        OpenPort.Check(insecure, OpenPort.OfBothKinds(system.Settings.Config.WithFallback(PaxosSettings.Defaults()), Danger));
+        mayLeaveMachine = hasTls || insecure.Contains(OpenPort.Nodes);
+        var hosts = Contacts.Select(contact => contact.Host!);
+        if (WhyForbidden(discovery?.Method == DiscoverySettings.Dns ? hosts.Append(discovery.ServiceName) : hosts) is { } forbidden)
+            throw new PaxosConfigurationException(forbidden);
         OperationTimeout = reader.Timer("operation-timeout");
         MaxInFlight = reader.AtLeastOne("max-in-flight");
         MaxInFlightBytes = reader.AtLeastOne("max-in-flight-bytes");
@@ -92,6 +101,13 @@ internal sealed class ClientSettings
     public TimeSpan RetryGate { get; }
 
     public int SessionMaxInFlight { get; }
+
+    /// <summary>Returns why the client must not connect to one of these contacts, or null.</summary>
+    public string? WhyForbidden(IEnumerable<string> hosts) =>
+        mayLeaveMachine || hosts.FirstOrDefault(host => !OpenPort.IsLocal(host)) is not { } other ? null
+        : $"The contact {other} is not a loopback address, and TLS is off. Others could read this app's calls, and answer them. "
+            + "Turn on TLS as docs/guide/tls.md shows. On a private network, you can set paxos.insecure = [\"nodes\"] instead. "
+            + "WithPaxosClient has the options Certificate, Authority and Insecure.";
 
     /// <summary>Checks the settings of a system whose remoting has not started yet.</summary>
     /// <exception cref="PaxosConfigurationException">A setting is wrong.</exception>

@@ -61,10 +61,11 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
     /// <summary>If discovery fails, its last result is still the best guess.</summary>
     public void OnDiscovered(Discovered found, SelectedMember? current)
     {
-        DiscoveryProblem = found.Problem;
-        if (found.Problem is not null)
+        var addresses = found.Addresses.Select(text => AkkaTransport.AddressIn(system, text, settings.SystemName)).OfType<Address>();
+        DiscoveryProblem = found.Problem ?? settings.WhyForbidden(addresses.Select(address => address.Host!));
+        if (DiscoveryProblem is not null)
             return;
-        discovered = [.. found.Addresses.Select(text => AkkaTransport.AddressIn(system, text, settings.SystemName)).OfType<Address>()];
+        discovered = [.. addresses];
         if (!settings.Discovery!.IsExact)
             return;
         // An orchestrator gives the old address of a member to any process. With TLS, this client would refuse that process.

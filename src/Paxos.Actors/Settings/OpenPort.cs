@@ -3,6 +3,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport.DotNetty;
 using Paxos.Actors.Exceptions;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Settings;
 
@@ -18,33 +19,55 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
     public const string Http = "http";
     public const string ZooKeeper = "zookeeper";
 
+    private const string Transport = "akka.remote.dot-netty.tcp";
+    private const string NodesDanger = "act as a node, and read and write everything";
+
+    private const string RemedyWithDotNetty = "DotNetty's transport ignores paxos.tls.authority, and accepts a certificate from any CA of "
+        + "this machine. Use the transport of PaxosExtension.RemotingConfig(), or set a CustomValidator in the DotNettySslSetup.";
+
     public static readonly IReadOnlyList<string> Names = [Nodes, Http, ZooKeeper];
 
-    /// <summary>Returns the port for the other nodes, or null if it is safe.</summary>
+    /// <summary>Returns a member's port for the other nodes, or null if it is safe.</summary>
     /// <param name="config">The settings of the actor system.</param>
     /// <param name="setup">The settings of TLS that the app has made in code.</param>
+    /// <exception cref="PaxosConfigurationException">The member has TLS, but names no CA.</exception>
     public static OpenPort? OfNodes(Config config, DotNettySslSetup? setup = null)
     {
-        const string Path = "akka.remote.dot-netty.tcp";
-        var section = config.GetConfig(Path);
-        var transport = new SettingReader(section, Path);
-        var tls = new SettingReader(new SettingReader(config.GetConfig("paxos"), "paxos").Section("tls"), "paxos.tls");
-        // If accept-both is on, the transport logs a warning of its own.
-        if (tls.Flag("accept-both"))
-            return null;
+        var transport = new SettingReader(config.GetConfig(Transport), Transport);
+        var (hasTls, mixed) = (transport.Flag("enable-ssl"), OfBothKinds(config, NodesDanger));
+        // Without a CA of its own, TLS lets in everybody who has a certificate from any CA of the machine.
+        var needsAuthority = (hasTls || mixed is not null) && setup?.CustomValidator is null;
+        var readsAuthority = config.GetString($"{Transport}.transport-class", "").Contains(nameof(SocketTransport));
+        if (needsAuthority && readsAuthority && new TransportReader(config).File("paxos.tls.authority") is "")
+        {
+            throw SettingReader.Wrong("paxos.tls", "authority", "is not set, but TLS is on. A certificate from any CA of this machine "
+                + "would open the cluster. Name the file with the cluster's CA there, in --authority, or in the option Authority");
+        }
+        if (mixed is not null)
+            return mixed;
         var isMutual = setup?.RequireMutualAuthentication ?? transport.Flag("ssl.require-mutual-authentication", unset: true);
         var isTrusting = setup?.SuppressValidation ?? transport.Flag("ssl.suppress-validation");
-        if (transport.Flag("enable-ssl") && isMutual && !isTrusting)
-            return null;
-        var host = section.GetString("hostname") is { Length: > 0 } given ? given : IPAddress.Any.ToString();
-        return IsLocal(host) ? null : new OpenPort(
+        if (hasTls && isMutual && !isTrusting)
+            return needsAuthority && !readsAuthority ? new OpenPort(Nodes, AddressIn(config), NodesDanger, RemedyWithDotNetty) : null;
+        return IsLocal(HostIn(config)) ? null : new OpenPort(
             Nodes,
-            $"{host}:{section.GetString("port")}",
-            "act as a node, and read and write everything",
-            transport.Flag("enable-ssl")
+            AddressIn(config),
+            NodesDanger,
+            hasTls
                 ? RemedyWithTls(isMutual, isTrusting, isInCode: setup is not null)
                 : "To prevent that, turn on TLS with certificates from 'paxos certificates'.");
     }
+
+    /// <summary>Returns the port of remoting if <c>paxos.tls.accept-both</c> lets connections without TLS in, or else null.</summary>
+    public static OpenPort? OfBothKinds(Config config, string danger) =>
+        new SettingReader(config.GetConfig("paxos"), "paxos").Flag("tls.accept-both")
+            ? new OpenPort(Nodes, AddressIn(config), danger, "Turn off paxos.tls.accept-both when all nodes and clients use TLS.")
+            : null;
+
+    private static string HostIn(Config config) =>
+        config.GetString($"{Transport}.hostname") is { Length: > 0 } given ? given : IPAddress.Any.ToString();
+
+    private static string AddressIn(Config config) => $"{HostIn(config)}:{config.GetString($"{Transport}.port")}";
 
     private static string RemedyWithTls(bool isMutual, bool isTrusting, bool isInCode)
     {
@@ -60,23 +83,28 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
 
     /// <summary>True if only programs on this machine can reach the host.</summary>
     public static bool IsLocal(string host) =>
-        host == "localhost" || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
+        host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+        || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
 
     /// <summary>True if the host is the name of this machine, in any domain.</summary>
     public static bool IsMachineName(string host) =>
         host.Split('.')[0].Equals(Environment.MachineName.Split('.')[0], StringComparison.OrdinalIgnoreCase);
 
     /// <exception cref="PaxosConfigurationException">The settings do not permit one of the ports.</exception>
-    public static void Check(PaxosSettings settings, params IEnumerable<OpenPort?> ports)
+    public static void Check(PaxosSettings settings, params IEnumerable<OpenPort?> ports) => Check(settings.InsecurePorts, ports);
+
+    /// <param name="permitted">The value of <c>paxos.insecure</c>.</param>
+    /// <exception cref="PaxosConfigurationException">One of the ports is not permitted.</exception>
+    public static void Check(IReadOnlyList<string> permitted, params IEnumerable<OpenPort?> ports)
     {
-        var refused = ports.Where(port => port is not null && !settings.InsecurePorts.Contains(port.Name)).ToList();
+        var refused = ports.Where(port => port is not null && !permitted.Contains(port.Name)).ToList();
         if (refused.Count == 0)
             return;
         var names = string.Join(", ", refused.Select(port => $"\"{port!.Name}\""));
         throw new PaxosConfigurationException(
             string.Concat(refused.Select(port => $"Everyone who reaches {port!.Address} could {port.Danger}. {port.Remedy} "))
             + $"docs/operations/security.md shows how. If only systems that you trust reach this machine, set paxos.insecure = [{names}], or use --insecure."
-            + (refused.Exists(port => port!.Name == Nodes) ? " WithPaxos has the options Certificate, Authority and Insecure." : ""));
+            + (refused.Exists(port => port!.Name == Nodes) ? " Akka.Hosting has the options Certificate, Authority and Insecure." : ""));
     }
 
     /// <summary>Checks one port, and logs a warning if the settings permit it.</summary>

@@ -47,7 +47,7 @@ internal sealed class SocketTransport : Transport
         System = system;
         Config = config;
         Claims = new AddressClaims(system);
-        settings = new TransportSettings(SingleNode.Apply(system.Settings.Config, config));
+        settings = new TransportSettings(SingleNode.Apply(system.Settings.Config, ClientAddress.Apply(system, config)));
         MaximumPayloadBytes = settings.MaxFrameBytes;
         Log = Logging.GetLogger(system, typeof(SocketTransport));
         failures = new LogThrottle(LogThrottle.TenMinutes, Warn);
@@ -86,8 +86,6 @@ internal sealed class SocketTransport : Transport
             await tls.CheckFilesAsync().ConfigureAwait(false);
             _ = CheckCertificatesAsync(tls.Credentials);
         }
-        if (tls is { AcceptsBoth: true })
-            Log.Warning("Connections without TLS are accepted too. Turn off paxos.tls.accept-both when all nodes and clients use TLS.");
         try
         {
             var ip = await ResolveAsync(settings.Host).ConfigureAwait(false);

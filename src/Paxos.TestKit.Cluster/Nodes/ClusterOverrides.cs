@@ -23,7 +23,6 @@ internal static class ClusterOverrides
             akka.remote.virtual.applied-adapters = []
             akka.remote.dot-netty.tcp.hostname = "127.0.0.1"
             akka.remote.dot-netty.tcp.enable-ssl = off
-            paxos.insecure = [nodes]
             akka.cluster.seed-nodes = []
             akka.cluster.distributed-data.durable.store-actor-class = {VirtualSettings.NameOf(typeof(DurableKeys))}
             akka.cluster.sharding.distributed-data.durable.store-actor-class = {VirtualSettings.NameOf(typeof(DurableKeys))}

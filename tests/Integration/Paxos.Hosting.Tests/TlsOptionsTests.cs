@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -31,15 +32,25 @@ public sealed class TlsOptionsTests
         Assert.Equal(after, string.Join(' ', builder.Configuration.Value.GetStringList("paxos.insecure")));
     }
 
+    [Theory]
+    [InlineData(true, "nodes")]
+    [InlineData(false, "")]
+    [InlineData(null, "")]
+    public void A_client_has_the_same_permission(bool? isInsecure, string ports)
+    {
+        var config = Builder().WithPaxosClient(it => it.Insecure = isInsecure).Configuration.Value;
+
+        Assert.Equal(ports, string.Join(' ', config.GetStringList("paxos.insecure", [])));
+    }
+
     [Fact]
-    public async Task A_client_that_must_be_secure_does_not_start_without_TLS()
+    public async Task A_client_listens_on_loopback()
     {
         await using var apps = new Apps();
-        var options = new PaxosClientOptions { Contacts = [$"127.0.0.1:{FreePorts.Take(1)[0]}"], Insecure = false };
 
-        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => apps.StartAsync(akka => akka.WithPaxosClient(options)));
+        var services = await apps.StartAsync(akka => akka.WithPaxosClient(it => it.Contacts = [$"127.0.0.1:{FreePorts.Take(1)[0]}"]));
 
-        Assert.Contains("Insecure is false, but TLS is off", refusal.ToString(), StringComparison.Ordinal);
+        Assert.Equal("127.0.0.1", ((ExtendedActorSystem)services.GetRequiredService<ActorSystem>()).Provider.DefaultAddress.Host);
     }
 
     private static AkkaConfigurationBuilder Builder() => new(new ServiceCollection(), "test");

@@ -294,6 +294,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
             akka.actor.provider = remote
             akka.loglevel = OFF
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+            paxos.insecure = [nodes]
             """).WithFallback(PaxosExtension.RemotingConfig()).WithFallback(PaxosExtension.DefaultConfig()));
 
         public void Dispose() => System.Dispose();

@@ -15,8 +15,8 @@ internal sealed class TlsOptions(bool hasVariables = false)
 
     private readonly PathOption authority = new("--authority")
     {
-        Description = "Certificate of the authority that signs all certificates "
-            + $"[default: {(hasVariables ? $"{ClientVariables.Authority}, or " : "")}the authorities of this machine]",
+        Description = "Certificate of the authority that signs all certificates"
+            + (hasVariables ? $" [default: {ClientVariables.Authority}, or the authorities of this machine]" : ". TLS needs it"),
         HelpName = "FILE",
     };
 

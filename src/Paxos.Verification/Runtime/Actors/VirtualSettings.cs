@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Paxos.Actors.Registers;
+using Paxos.Actors.Settings;
 
 namespace Paxos.TestKit.Runtime;
 
@@ -49,7 +50,10 @@ internal static class VirtualSettings
     /// <summary>Returns the settings of an actor system, with all its dispatchers on the loop.</summary>
     public static Config Apply(Config settings)
     {
-        var merged = ConfigurationFactory.ParseString($"{Required}\n{string.Join('\n', DispatchersIn(settings.Root, "").Select(OnLoop))}")
+        // The virtual network has no TLS, and nobody else is on it.
+        var ports = (SettingReader.TextsOf(settings.GetValue("paxos.insecure")) ?? []).Union([OpenPort.Nodes]);
+        var required = $"{Required}\npaxos.insecure = \"{string.Join(',', ports)}\"";
+        var merged = ConfigurationFactory.ParseString($"{required}\n{string.Join('\n', DispatchersIn(settings.Root, "").Select(OnLoop))}")
             .WithFallback(settings)
             .WithFallback(ConfigurationFactory.ParseString(Defaults));
         // The root has all values. Akka would merge the chain of fallbacks again for each section that it reads.

@@ -8,7 +8,7 @@ namespace Paxos.Node.Tests.Processes;
 public sealed class TlsTests : IDisposable
 {
     private const string Off = "akka.remote.dot-netty.tcp.enable-ssl = off";
-    private const string AcceptBoth = "paxos.tls.accept-both = on";
+    private const string AcceptBoth = "paxos.tls.accept-both = on\npaxos.insecure = [nodes]";
 
     private readonly TemporaryDirectory directory = new();
 
