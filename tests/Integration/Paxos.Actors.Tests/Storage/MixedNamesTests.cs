@@ -60,8 +60,8 @@ public sealed class MixedNamesTests : IDisposable
         using var store = Filled("mixed", names);
         // A sweep in format 2 deleted the rows, and left the others in their pages.
         _ = Retire(store, 0);
-        IndexedName[] retired =
-            [.. store.Tables.Rows(0, store.State.Head).Select(row => row.Header!.Value.Indexed).Where(row => store.State.Retired.Covers(row.Name))];
+        var retired = store.Tables.Rows(0, store.State.Head).Select(row => row.Header!.Value.Indexed)
+            .Where(row => store.State.Retired.Covers(row.Name)).ToList();
         store.Delete(retired, fromIndex: false);
         store.Delete(retired, fromIndex: true);
         store.RewriteInFormat2();
