@@ -19,8 +19,11 @@ internal sealed class ServiceProbe(World world, Client app)
             RepeatAsync("read", ct => paxos.Registers.ReadAsync(Key, ct: ct)),
             RepeatAsync("command", ct => paxos.StateMachine<int, long>(Ledger.Name).ApplyAsync(Ledger.Look, ct: ct)),
             RepeatAsync("read of a decision", ct => paxos.ReadDecisionAsync(Key, ct)),
-            RepeatAsync("decision", ct => paxos.DecideAsync($"{Key}/{world.NextUs}", "v", ct)),
+            RepeatAsync("decision", ct => DecideAsync($"{Key}/{world.NextUs}", ct)),
             RepeatAsync("lock", async ct => await (await paxos.Lock(Key).AcquireAsync(ct)).DisposeAsync()));
+
+        // Other clients list all decisions, and expect each value to begin with its name.
+        Task DecideAsync(string name, CancellationToken ct) => paxos.DecideAsync(name, $"{name} of {app.Name}", ct);
 
         async Task RepeatAsync(string kind, Func<CancellationToken, Task> call)
         {
