@@ -1,5 +1,4 @@
 using Akka.Configuration;
-using Paxos.AspNetCore.Http;
 using Paxos.Node.Commands;
 using Paxos.Node.Configuration;
 

@@ -3,7 +3,6 @@ using System.Reflection.PortableExecutable;
 using System.Text.Json;
 using Paxos.Actors;
 using Paxos.Actors.Registers;
-using Paxos.AspNetCore.Http;
 using Paxos.Node.Bench;
 using Paxos.Node.Client;
 

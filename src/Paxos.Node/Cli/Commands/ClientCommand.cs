@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using Paxos.Actors.Settings;
-using Paxos.AspNetCore.Http;
 using Paxos.Node.Client;
 using Paxos.Node.Configuration;
 
