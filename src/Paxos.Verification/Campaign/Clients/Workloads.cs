@@ -41,7 +41,8 @@ internal sealed class Workloads
     /// <summary>Returns data of an earlier release for these voters, and expects to find its decisions later.</summary>
     public OldCluster Inherit(IReadOnlyList<string> voters)
     {
-        var old = new OldCluster(world.Plan.Protocol, new(world.Plan.RegisterGroups, RunPlan.GroupSegments));
+        var groups = world.Plan.RegisterGroups;
+        var old = new OldCluster(world.Plan.Protocol, new(groups, groups == 1 ? 0 : RunPlan.GroupSegments));
         decisions.Inherit(old, voters);
         return old;
     }
