@@ -1,6 +1,7 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Clients;
 
@@ -15,13 +16,13 @@ internal sealed class SessionKeyCheck(UserDirectory users, TimeProvider time)
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
-    private HashSet<(string User, string Key)> written = [];
+    private HashSet<SessionKey> written = [];
 
     /// <summary>Notes a write that a replica has applied. Any thread may call it.</summary>
-    public void OnSessionKey(string user, string key)
+    public void OnSessionKey(SessionKey key)
     {
         lock (gate)
-            written.Add((user, key));
+            written.Add(key);
     }
 
     public async Task RunAsync(ReplicatedRegisters registers, CancellationToken ended)
@@ -29,7 +30,7 @@ internal sealed class SessionKeyCheck(UserDirectory users, TimeProvider time)
         while (!ended.IsCancellationRequested)
         {
             await Task.Delay(Interval, time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            HashSet<(string User, string Key)> taken;
+            HashSet<SessionKey> taken;
             lock (gate)
                 (taken, written) = (written, []);
             try
@@ -45,11 +46,12 @@ internal sealed class SessionKeyCheck(UserDirectory users, TimeProvider time)
         }
     }
 
-    private async Task CheckAsync(HashSet<(string User, string Key)> writes, ReplicatedRegisters registers, CancellationToken ct)
+    private async Task CheckAsync(HashSet<SessionKey> writes, ReplicatedRegisters registers, CancellationToken ct)
     {
         var all = await users.ReadAsync(ct).ConfigureAwait(false);
-        // A removed user cannot renew a session, so it expires.
-        var late = writes.Where(write => all.GetValueOrDefault(write.User)?.May(Access.Write, write.Key, isPrefix: false) == false);
+        // An admin may put any key into the session of another user. A removed user cannot renew a session, so it expires.
+        var late = writes.Where(write => !write.IsByAdmin || users.HasBeenAdmin(write.User))
+            .Where(write => all.GetValueOrDefault(write.User)?.May(Access.Write, write.Key, isPrefix: false) == false);
         foreach (var name in late.Select(write => write.User).Distinct())
             await RegisterAccess.CloseForbiddenSessionsAsync(all[name], registers, ct).ConfigureAwait(false);
     }

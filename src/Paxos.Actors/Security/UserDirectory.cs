@@ -28,6 +28,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
 
     private readonly Lock gate = new();
     private volatile ImmutableSortedDictionary<string, User> users = UserMachine.Nobody;
+    private volatile ImmutableHashSet<string> admins = [];
     private IReplicatedMachine<UserChange, bool>? machine;
     private Func<ulong>? logRules;
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -104,6 +105,9 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
         return users;
     }
 
+    /// <summary>True if this process has ever known the user as an admin of all keys.</summary>
+    public bool HasBeenAdmin(string name) => admins.Contains(name);
+
     /// <summary>True if the user was neither removed nor changed.</summary>
     public bool Holds(User user) => ReferenceEquals(user, User.BuiltIn) || users.GetValueOrDefault(user.Name) == user;
 
@@ -176,6 +180,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
 
     private void OnChanged(ImmutableSortedDictionary<string, User> now)
     {
+        admins = admins.Union(now.Values.Where(user => user.May(Access.Admin, "", isPrefix: true)).Select(user => user.Name));
         users = now;
         Interlocked.Exchange(ref changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }

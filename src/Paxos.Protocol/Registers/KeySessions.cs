@@ -4,6 +4,10 @@ namespace Paxos.Protocol.Registers;
 /// <param name="IsRevoked">The session is from an earlier cluster. It can only be closed, or expire.</param>
 internal sealed record KeySession(ulong Id, string User, ulong TimeoutMs, ulong DueMs, bool IsRevoked = false);
 
+/// <summary>A key that was put into the session of a user.</summary>
+/// <param name="IsByAdmin">True: an admin of all keys has put it there, who may be another user.</param>
+internal readonly record struct SessionKey(string User, string Key, bool IsByAdmin);
+
 /// <param name="Keys">Any of its keys, in any order. More than <see cref="MaxKeys"/>: there may be further ones.</param>
 internal sealed record ListedSession(KeySession Session, IReadOnlyList<string> Keys)
 {

@@ -10,8 +10,8 @@ namespace Paxos.Protocol.Registers;
 /// The state machine that stores registers by key. A register's version is the number of the change that wrote it, so a version is never
 /// used again.
 /// </summary>
-/// <param name="onSessionKey">Gets the user and the key when a user puts a key into a session. No result depends on it.</param>
-internal sealed class RegisterMachine(Action<string, string>? onSessionKey = null) : IStateMachine
+/// <param name="onSessionKey">Is told when a user's session gets a key. No result depends on it.</param>
+internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) : IStateMachine
 {
     // Every replica holds the results of a slot at once, and a slot of tiny commands could otherwise read a gigabyte.
     private const int MaxSlotReadBytes = 16 * RegisterCommand.MaxValueBytes;
@@ -175,8 +175,8 @@ internal sealed class RegisterMachine(Action<string, string>? onSessionKey = nul
         {
             var register = new StoredRegister(key, put.Value.Bytes.Span, Revision, DueAt(timeMs, put.TtlMs), scratch, put.Session);
             state.Put(place, register);
-            if (put.Session != 0 && user.Length > 0)
-                onSessionKey?.Invoke(user, put.Key);
+            if (onSessionKey is not null && state.Sessions.Find(put.Session) is { User: not "" and var owner })
+                onSessionKey(new SessionKey(owner, put.Key, IsByAdmin: user is ""));
             return (place.Found, register.Change);
         }
         if (place.Found is null)

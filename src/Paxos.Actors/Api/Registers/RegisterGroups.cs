@@ -24,7 +24,7 @@ public static class RegisterGroups
     internal static bool IsOne(string name) => PaxosSettings.IsRegisterGroup(name);
 
     /// <inheritdoc cref="RegisterMachine" path="/param"/>
-    internal static IReadOnlyList<LogGroup> Create(PaxosSettings settings, Action<string, string>? onSessionKey = null) =>
+    internal static IReadOnlyList<LogGroup> Create(PaxosSettings settings, Action<SessionKey>? onSessionKey = null) =>
     [
         .. Enumerable.Range(0, settings.RegisterGroups)
             .Select(index => new LogGroup(NameOf(index), () => new RegisterMachine(onSessionKey), settings)),
