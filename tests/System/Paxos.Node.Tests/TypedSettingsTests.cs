@@ -143,7 +143,8 @@ public sealed class TypedSettingsTests : IDisposable
     [InlineData("HTTPS://127.0.0.1:9/", "https://127.0.0.1:9")]
     public void The_HTTP_option_may_be_a_URL(string http, string url)
     {
-        var options = new NodeOptions { Id = "a", Data = "d", Members = "a=127.0.0.1:1", Http = http, LogFormat = "JSON", Tls = new TlsFiles("a.pem", null).ToHocon() };
+        var tls = new TlsFiles("a.pem", "authority.pem").ToHocon();
+        var options = new NodeOptions { Id = "a", Data = "d", Members = "a=127.0.0.1:1", Http = http, LogFormat = "JSON", Tls = tls };
 
         var node = NodeConfiguration.Compose(options);
 
