@@ -119,7 +119,8 @@ internal static class SplitBrainProtection
             yield return $"The app has chosen {resolver.DowningStrategy}, so the resolver uses no lease, and both sides of a partition may "
                 + $"survive. Remove SplitBrainResolver from ClusterOptions, or {Resolver}.active-strategy from the HOCON.";
         }
-        else if (resolver.LeaseMajoritySettings is var lease && lease.ReleaseAfter <= lease.AcquireLeaseDelayForMinority)
+        else if (resolver.DowningStrategy == SplitBrainResolverSettings.LeaseMajorityName
+            && resolver.LeaseMajoritySettings is var lease && lease.ReleaseAfter <= lease.AcquireLeaseDelayForMinority)
         {
             yield return $"{Resolver}.lease-majority.release-after is not above acquire-lease-delay-for-minority, so both sides of a "
                 + "partition may get the lease in turn. Raise it.";

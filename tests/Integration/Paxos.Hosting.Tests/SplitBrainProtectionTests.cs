@@ -101,6 +101,10 @@ public sealed class SplitBrainProtectionTests
         Assert.Contains(mistake, Assert.Single(SplitBrainProtection.Mistakes(Protected(hocon))), StringComparison.Ordinal);
 
     [Fact]
+    public void The_times_of_the_resolvers_lease_do_not_matter_with_down_all() => Assert.Empty(
+        SplitBrainProtection.Mistakes(Protected($"{Resolver} {{ active-strategy = down-all, lease-majority.release-after = 1s }}")));
+
+    [Fact]
     public async Task An_app_without_Paxos_does_not_start()
     {
         await using var apps = new Apps();
