@@ -10,7 +10,7 @@ namespace Paxos.Actors.Clients;
 /// </remarks>
 internal sealed class FirstChoice(ClientSettings settings, KnownMembers members)
 {
-    /// <summary>After the first answer, the choice waits this long for a contact that has never accepted a connection.</summary>
+    /// <summary>After the first answer, the choice waits this long for a contact to which a connection has failed.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(400);
 
     private readonly HashSet<Address> answered = [];
@@ -65,8 +65,9 @@ internal sealed class FirstChoice(ClientSettings settings, KnownMembers members)
     private bool HasLeader(Lineage lineage) => ledAt.Any(led =>
         (led.Key == lineage || lineage.Succeeds(led.Key)) && Candidates.Max(pong => pong.HeardAt) - led.Value <= settings.SilentAfter);
 
+    // A connection that is still being opened may lead to the right cluster, after a lost packet or a slow name lookup.
     private TimeSpan PatienceWith(Address contact) =>
-        everHeard.Contains(contact) || members.Links.To(members.PlaceOf(contact)).IsReachable ? settings.SilentAfter : Patience;
+        everHeard.Contains(contact) || !members.Links.To(members.PlaceOf(contact)).HasFailedTest ? settings.SilentAfter : Patience;
 
     private string Describe(List<Lineage> rivals)
     {

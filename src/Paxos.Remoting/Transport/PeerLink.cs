@@ -23,7 +23,7 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
     private readonly Lock gate = new();
     private volatile bool isOpen;
     private volatile bool hasAnswered;
-    private volatile bool isReachable;
+    private volatile bool hasFailedTest;
     private volatile string? problem;
     private int runningTests;
     private long testedAt;
@@ -45,8 +45,8 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
 
     public bool HasAnswered => hasAnswered;
 
-    /// <summary>True if the address has accepted the last test, whether or not an actor answers there.</summary>
-    public bool IsReachable => isReachable;
+    /// <summary>True if the last test of the address has failed. False until the first test has ended.</summary>
+    public bool HasFailedTest => hasFailedTest;
 
     public string? Problem => problem;
 
@@ -161,7 +161,7 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
             newestResultOf = startedAt;
             sends = isOpen || finding == LinkFinding.Usable || (finding == LinkFinding.Doubtful && Now >= closedUntil);
             problem = sends ? null : why;
-            isReachable = finding == LinkFinding.Usable;
+            hasFailedTest = finding != LinkFinding.Usable;
             if (runningTests == 0 || sends)
                 (last, held) = (held, null);
             if (sends && hasAnswered)

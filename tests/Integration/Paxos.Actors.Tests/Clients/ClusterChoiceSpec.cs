@@ -107,6 +107,26 @@ public sealed class ClusterChoiceSpec
         await write;
     });
 
+    // A connection across a cut neither opens nor fails until its timeout of 3 s.
+    [Theory]
+    [InlineData("2s", 2000)]
+    [InlineData("5s", 3000)]
+    public Task A_client_waits_for_a_contact_while_it_connects(string silentAfter, int virtualMs) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var (members, client) = Start(cluster, "fp", $"paxos.client.silent-after = {silentAfter}");
+        cluster.Network.Isolate(members[1].Name);
+
+        var write = client.Registers.WriteAsync("color", Blue);
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(virtualMs - 100));
+        Assert.Empty(Called(members));
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(500));
+
+        Assert.Equal(['f'], Called(members));
+        Assert.Equal(0, members[1].Pings);
+        await write;
+    });
+
     [Theory]
     [InlineData("ss", "belongs to another cluster, 'staging', and is ignored. This app's cluster is 'paxos'")]
     [InlineData("oo", "Upgrade the members")]
