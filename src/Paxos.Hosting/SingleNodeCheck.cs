@@ -10,8 +10,6 @@ namespace Paxos.Hosting;
 /// <summary>Keeps the copies of an app in production from each becoming a cluster of one, with its own locks and data.</summary>
 internal static class SingleNodeCheck
 {
-    private const string Seeds = "akka.cluster.seed-nodes";
-
     /// <exception cref="PaxosConfigurationException">The app is a single node in Production, but has other nodes.</exception>
     public static void Run(ActorSystem system)
     {
@@ -21,8 +19,9 @@ internal static class SingleNodeCheck
         if (services?.GetService<IHostEnvironment>()?.IsProduction() != true)
             return;
         var config = system.Settings.Config.WithFallback(PaxosSettings.Defaults());
-        var hasSeeds = system.Settings.HasCluster && config.GetStringList(Seeds).Count > 1;
-        if ((OtherNodes.SettingIn(config.GetConfig("paxos")) ?? (hasSeeds ? Seeds : null)) is { } setting)
+        var hasSeeds = system.Settings.HasCluster && (config.GetStringList(AkkaAddresses.Seeds).Count > 1
+            || AkkaAddresses.OtherSeeds(config).Any(seed => !OpenPort.IsLocal(seed.Host!)));
+        if ((OtherNodes.SettingIn(config.GetConfig("paxos")) ?? (hasSeeds ? AkkaAddresses.Seeds : null)) is { } setting)
         {
             throw new PaxosConfigurationException(
                 $"SingleNode (paxos.single-node) is on in the environment Production, but {setting} says that the app has other nodes. "

@@ -33,10 +33,12 @@ public sealed class RefusedSettingsSpec : IDisposable
     public void A_single_node_in_production_refuses_a_mistake(string hocon, string says) =>
         Assert.Contains(says, RefusalOf(akka => Alone(akka).AddHocon(hocon, HoconAddMode.Prepend)));
 
-    [Fact]
-    public void A_single_node_in_production_refuses_the_seeds_of_a_larger_cluster() => Assert.Contains(
+    [Theory]
+    [InlineData("127.0.0.1:1", "127.0.0.1:2")]
+    [InlineData("seed.example:1")]
+    public void A_single_node_in_production_refuses_the_seeds_of_a_larger_cluster(params string[] seeds) => Assert.Contains(
         "akka.cluster.seed-nodes says",
-        RefusalOf(akka => Alone(akka).WithClustering(new() { SeedNodes = ["akka.tcp://app@127.0.0.1:1", "akka.tcp://app@127.0.0.1:2"] })));
+        RefusalOf(akka => Alone(akka).WithClustering(new() { SeedNodes = [.. seeds.Select(seed => $"akka.tcp://app@{seed}")] })));
 
     [Theory]
     [InlineData("Production", "")]
