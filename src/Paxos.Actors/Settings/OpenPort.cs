@@ -45,11 +45,13 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
         }
         if (mixed is not null)
             return mixed;
+        if (IsLocal(HostIn(config)))
+            return null;
         var isMutual = setup?.RequireMutualAuthentication ?? transport.Flag("ssl.require-mutual-authentication", unset: true);
         var isTrusting = setup?.SuppressValidation ?? transport.Flag("ssl.suppress-validation");
         if (hasTls && isMutual && !isTrusting)
             return needsAuthority && !readsAuthority ? new OpenPort(Nodes, AddressIn(config), NodesDanger, RemedyWithDotNetty) : null;
-        return IsLocal(HostIn(config)) ? null : new OpenPort(
+        return new OpenPort(
             Nodes,
             AddressIn(config),
             NodesDanger,

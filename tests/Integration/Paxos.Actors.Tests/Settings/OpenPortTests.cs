@@ -11,6 +11,7 @@ public sealed class OpenPortTests
     private const string Tls = "akka.remote.dot-netty.tcp.enable-ssl = on\n";
     private const string Both = "paxos.tls.accept-both = on\n";
     private const string Authority = "paxos.tls.authority = authority.pem\n";
+    private const string Everywhere = "akka.remote.dot-netty.tcp.hostname = \"0.0.0.0\"\n";
     private const string DotNetty = "akka.remote.dot-netty.tcp.transport-class = \"Akka.Remote.Transport.DotNetty.TcpTransport\"\n";
 
     [Theory]
@@ -27,7 +28,9 @@ public sealed class OpenPortTests
     [InlineData(Tls + Authority, null)]
     [InlineData(Both + Authority, "Turn off paxos.tls.accept-both")]
     [InlineData(Tls + Both + Authority, "Turn off paxos.tls.accept-both")]
-    [InlineData(Tls + Authority + DotNetty, "ignores paxos.tls.authority")]
+    [InlineData(Tls + DotNetty, null)]
+    [InlineData(Tls + Authority + Everywhere, null)]
+    [InlineData(Tls + Authority + DotNetty + Everywhere, "ignores paxos.tls.authority")]
     public void TLS_that_lets_strangers_in_needs_a_permission(string settings, string? remedy)
     {
         var port = OpenPort.OfNodes(Member(settings));
@@ -40,7 +43,7 @@ public sealed class OpenPortTests
 
     [Theory]
     [InlineData(Tls)]
-    [InlineData(Tls + DotNetty)]
+    [InlineData(Tls + DotNetty + Everywhere)]
     public void A_validator_of_the_app_stands_in_for_the_CA(string settings)
     {
         using var files = new TlsFiles();
