@@ -16,6 +16,10 @@ internal sealed class ClientSettings
     private const string Path = "paxos.client";
     private const string Danger = "send messages to the actors of this app";
 
+    private const string PlainText = "and TLS is off. Others could read this app's calls, and answer them. "
+        + "Turn on TLS as docs/guide/tls.md shows. On a private network, you can set paxos.insecure = [\"nodes\"] instead. "
+        + "WithPaxos and WithPaxosClient have the options Certificate, Authority and Insecure.";
+
     private readonly DiscoverySettings? discovery;
     private readonly bool mayLeaveMachine;
 
@@ -54,8 +58,7 @@ internal sealed class ClientSettings
         var insecure = new SettingReader(paxos, "paxos").Words("insecure");
         OpenPort.Check(insecure, OpenPort.OfBothKinds(system.Settings.Config.WithFallback(PaxosSettings.Defaults()), Danger));
         mayLeaveMachine = hasTls || insecure.Contains(OpenPort.Nodes);
-        var hosts = Contacts.Select(contact => contact.Host!);
-        if (WhyForbidden(discovery?.Method == DiscoverySettings.Dns ? hosts.Append(discovery.ServiceName) : hosts) is { } forbidden)
+        if ((WhyForbidden(Contacts.Select(contact => contact.Host!)) ?? WhyDiscoveryIsForbidden(system.Settings.Config)) is { } forbidden)
             throw new PaxosConfigurationException(forbidden);
         OperationTimeout = reader.Timer("operation-timeout");
         MaxInFlight = reader.AtLeastOne("max-in-flight");
@@ -104,10 +107,11 @@ internal sealed class ClientSettings
 
     /// <summary>Returns why the client must not connect to one of these contacts, or null.</summary>
     public string? WhyForbidden(IEnumerable<string> hosts) =>
-        mayLeaveMachine || hosts.FirstOrDefault(host => !OpenPort.IsLocal(host)) is not { } other ? null
-        : $"The contact {other} is not a loopback address, and TLS is off. Others could read this app's calls, and answer them. "
-            + "Turn on TLS as docs/guide/tls.md shows. On a private network, you can set paxos.insecure = [\"nodes\"] instead. "
-            + "WithPaxosClient has the options Certificate, Authority and Insecure.";
+        FirstUnprotected(hosts) is { } host ? $"The contact {host} is not a loopback address, {PlainText}" : null;
+
+    /// <summary>Returns a warning if the client would call one of these members with neither TLS nor a permission, or null.</summary>
+    public string? WhyExposed(IEnumerable<string> hosts) =>
+        FirstUnprotected(hosts) is { } host ? $"This app may call the member at {host}, which is not on loopback, {PlainText}" : null;
 
     /// <summary>Checks the settings of a system whose remoting has not started yet.</summary>
     /// <exception cref="PaxosConfigurationException">A setting is wrong.</exception>
@@ -117,4 +121,12 @@ internal sealed class ClientSettings
         var config = system.Settings.Config.WithFallback(PaxosSettings.Defaults());
         _ = new ClientSettings(system, config.GetConfig(Path), config.GetConfig("paxos"));
     }
+
+    private string? FirstUnprotected(IEnumerable<string> hosts) =>
+        mayLeaveMachine ? null : hosts.FirstOrDefault(host => !OpenPort.IsLocal(host));
+
+    // A client that started and then refused all that it finds would replace the working clients in a rollout.
+    private string? WhyDiscoveryIsForbidden(Config config) =>
+        mayLeaveMachine || discovery is null || discovery.HostsIn(config)?.All(OpenPort.IsLocal) == true ? null
+        : $"The discovery of '{discovery.ServiceName}' ({discovery.Method}) can find contacts that are not on loopback, {PlainText}";
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
@@ -15,6 +16,7 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
     // Calls use the address that answered. The other one would open a second connection, and Akka.Remote reads only the newer connection.
     private readonly Dictionary<Address, Address> answeredAt = [];
     private List<Address> discovered = [];
+    private bool hasWarned;
 
     // The members, as the home member has last listed them.
     private (IList<string> Texts, List<Address> Addresses) listed = ([], []);
@@ -34,7 +36,11 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
     /// <summary>Returns the address at which the member last answered, or its own address if none is recorded.</summary>
     public Address PlaceOf(Address member) => answeredAt.GetValueOrDefault(member, member);
 
-    public void Add(Address member) => contacts.Add(member);
+    public void Add(Address member)
+    {
+        contacts.Add(member);
+        WarnIfExposed([member]);
+    }
 
     /// <summary>Stores the addresses that a member has reported. They are ignored if discovery lists exactly the members.</summary>
     public void OnListed(IList<string> addresses, Address by)
@@ -42,6 +48,7 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
         if (addresses.Count == 0 || settings.Discovery is { IsExact: true } || addresses.SequenceEqual(listed.Texts))
             return;
         listed = (addresses, [.. addresses.Select(text => AkkaTransport.AddressIn(system, text, by.System)).OfType<Address>()]);
+        WarnIfExposed(listed.Addresses);
         Links.KeepOnly(All.Append(by).Select(PlaceOf));
     }
 
@@ -71,5 +78,15 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
         // An orchestrator gives the old address of a member to any process. With TLS, this client would refuse that process.
         contacts.RemoveWhere(contact => !settings.Contacts.Contains(contact) && contact != current?.Leader && contact != current?.Address);
         Links.KeepOnly(All.Append(current?.Address).OfType<Address>().Select(PlaceOf));
+    }
+
+    // The client uses the members that its cluster names, or it would fail with its contact. To stay on loopback would hide nothing,
+    // because the contact relays the calls over the same network, which paxos.insecure of the members has declared private.
+    private void WarnIfExposed(IEnumerable<Address> members)
+    {
+        if (hasWarned || settings.WhyExposed(members.Select(member => PlaceOf(member).Host).OfType<string>()) is not { } warning)
+            return;
+        hasWarned = true;
+        system.Log.Warning("{0}", warning);
     }
 }

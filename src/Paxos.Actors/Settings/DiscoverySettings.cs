@@ -14,6 +14,19 @@ internal sealed record DiscoverySettings(string Path, string Method, string Serv
     /// <summary>The method for which the service name is a role of Akka.Cluster.</summary>
     public const string AkkaCluster = "akka-cluster";
 
+    /// <summary>The method for which the service name selects a fixed list in the settings of Akka.Discovery.</summary>
+    private const string Fixed = "config";
+
+    /// <summary>Returns the hosts that show on which machines the method finds nodes, or null if it may find any machine.</summary>
+    /// <param name="config">The settings of the actor system.</param>
+    public IEnumerable<string>? HostsIn(Config config) => Method switch
+    {
+        Dns => [ServiceName],
+        Fixed => AkkaAddresses.HostsOfService(config, ServiceName),
+        AkkaCluster => AkkaAddresses.OtherSeeds(config).Select(seed => seed.Host!).Append(AkkaAddresses.OwnHost(config)),
+        _ => null,
+    };
+
     /// <summary>Returns null if discovery is off.</summary>
     /// <param name="role">The value of <c>paxos.cluster-role</c>. It applies if the section names no method.</param>
     public static DiscoverySettings? Read(Config section, string path, string role)

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Settings;
@@ -14,6 +15,13 @@ public sealed class ClientSecurityTests
     private const string Far = "paxos.client.contacts = \"127.0.0.1:1, db.example:1\"\n";
     private const string Near = "paxos.client.contacts = \"127.0.0.2:1, LocalHost:1, [::1]:1\"\n";
     private const string Dns = "paxos.client.discovery { method = dns, port = 1, service-name = ";
+    private const string Plugin = "paxos.client.discovery { method = kubernetes-api, service-name = paxos }\n";
+    private const string Fixed = "paxos.client.discovery { method = config, service-name = db }\n"
+        + "akka.discovery.config.services.db.endpoints = ";
+
+    private const string Role = "paxos.cluster-role = voters\n";
+    private const string OnLoopback = Tcp + ".hostname = localhost\n";
+    private const string Finds = "can find contacts that are not on loopback";
     private const string Insecure = "paxos.insecure = [nodes]\n";
 
     [Theory]
@@ -23,8 +31,19 @@ public sealed class ClientSecurityTests
     [InlineData("paxos.client.contacts = \"akka.ssl.tcp://orders@db.example:1\"", "db.example is not a loopback address")]
     [InlineData(Far + Insecure, null)]
     [InlineData(Far + Tcp + ".enable-ssl = on", null)]
-    [InlineData(Dns + "db.example }", "db.example is not a loopback address")]
+    [InlineData(Dns + "db.example }", "'db.example' (dns) " + Finds)]
     [InlineData(Dns + "localhost }", null)]
+    [InlineData(Plugin, Finds)]
+    [InlineData(Near + Plugin, Finds)]
+    [InlineData(Plugin + Insecure, null)]
+    [InlineData(Plugin + Tcp + ".enable-ssl = on", null)]
+    [InlineData(Fixed + "[\"127.0.0.1:1\", \"db.example:1\"]", Finds)]
+    [InlineData(Fixed + "[\"127.0.0.1:1\", localhost]", null)]
+    [InlineData(Role, Finds)]
+    [InlineData(Role + Tcp + ".hostname = shop.example", Finds)]
+    [InlineData(Role + OnLoopback + Tcp + ".public-hostname = shop.example", Finds)]
+    [InlineData(Role + OnLoopback + "akka.cluster.seed-nodes = [\"akka.tcp://app@db.example:1\"]", Finds)]
+    [InlineData(Role + OnLoopback + "akka.cluster.seed-nodes = [\"akka.tcp://app@127.0.0.1:1\"]", null)]
     [InlineData(Far + Tcp + ".enable-ssl = on\npaxos.tls.accept-both = on", "Turn off paxos.tls.accept-both")]
     [InlineData(Far + Insecure + "paxos.tls.accept-both = on", null)]
     public void Without_TLS_other_machines_need_a_permission(string settings, string? says)
@@ -50,6 +69,36 @@ public sealed class ClientSecurityTests
 
         Assert.Equal(isUsed, members.All.Any());
         Assert.Equal(isUsed, members.DiscoveryProblem is null);
+    }
+
+    [Theory]
+    [InlineData("db.example", "", true, 1)]
+    [InlineData("db.example", "", false, 1)]
+    [InlineData("db.example", Insecure, true, 0)]
+    [InlineData("127.0.0.1", "", true, 0)]
+    public async Task A_client_keeps_the_members_that_its_cluster_names_and_warns_once_of_plain_text(
+        string host, string settings, bool isListed, int warnings)
+    {
+        using var system = Start($"{Near}{settings}akka.loglevel = WARNING\nakka.stdout-loglevel = OFF\nakka.loggers = []");
+        var members = new KnownMembers(system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")));
+        var log = Inbox.Create(system);
+        system.EventStream.Subscribe(log.Receiver, typeof(Warning));
+        Address[] named = [new("akka.tcp", "app", host, 2), new("akka.tcp", "app", host, 3)];
+
+        foreach (var member in named)
+        {
+            if (isListed)
+                members.OnListed([$"{member}"], by: members.All.First());
+            else
+                members.Add(member);
+            Assert.Contains(members.All, known => known.Host == host && known.Port == member.Port);
+        }
+
+        log.Receiver.Tell("end");
+        List<string> lines = [];
+        while (await log.ReceiveAsync(TimeSpan.FromMinutes(1)) is Warning warning)
+            lines.Add($"{warning.Message}");
+        Assert.Equal(warnings, lines.Count(line => line.Contains($"may call the member at {host}", StringComparison.Ordinal)));
     }
 
     [Theory]
