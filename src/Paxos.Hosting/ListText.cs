@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
@@ -8,7 +9,6 @@ namespace Paxos.Hosting;
 /// Binds a list that a configuration has as one text with commas. .NET merges the items of all its sources by their keys, so only a text
 /// can replace the list of an earlier source.
 /// </summary>
-/// <remarks>A text wins over the items of any source, because a section does not show the order of its sources.</remarks>
 internal static class ListText
 {
     public static bool Fits(Type type) => type == typeof(IList<string>) || type == typeof(IDictionary<string, string>);
@@ -20,15 +20,33 @@ internal static class ListText
         foreach (var property in typeof(T).GetProperties().Where(property => Fits(property.PropertyType)))
         {
             var entry = section.GetSection(property.Name);
-            // .NET also gives an empty text for an empty list in JSON, which a later source may fill.
-            if (entry.Value is not { Length: > 0 } text)
+            if (entry.Value is not { } text || (text is "" && !entry.GetChildren().Any()))
                 continue;
+            var later = ItemsAfterText(entry, section as IConfigurationRoot ?? RootOf(entry));
             if (property.PropertyType == typeof(IList<string>))
-                property.SetValue(options, SettingReader.Split(text).ToList());
+                property.SetValue(options, (later.Count > 0 ? later.Select(item => item.Value ?? "") : SettingReader.Split(text)).ToList());
             else
-                property.SetValue(options, Named(entry, text));
+                property.SetValue(options, later.Count > 0 ? later.ToDictionary(item => item.Key, item => item.Value) : Named(entry, text));
         }
     }
+
+    // The later source wins, whichever form it uses.
+    private static List<IConfigurationSection> ItemsAfterText(IConfigurationSection entry, IConfigurationRoot? root)
+    {
+        var items = entry.GetChildren().ToList();
+        if (items.Count == 0)
+            return items;
+        var sources = root?.Providers.ToList() ?? [];
+        var last = sources.FindLastIndex(source => source.TryGet(entry.Path, out _));
+        if (last < 0 || sources[last].GetChildKeys([], entry.Path).Any())
+            throw Wrong(entry, "is both a text and a list, and it is not clear which one is the later. Use one form everywhere");
+        var keys = sources.Skip(last + 1).SelectMany(source => source.GetChildKeys([], entry.Path)).ToList();
+        return items.FindAll(item => keys.Contains(item.Key, StringComparer.OrdinalIgnoreCase));
+    }
+
+    // A section has no public way to its sources.
+    private static IConfigurationRoot? RootOf(IConfigurationSection entry) =>
+        entry.GetType().GetField("_root", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(entry) as IConfigurationRoot;
 
     private static Dictionary<string, string?> Named(IConfigurationSection entry, string text)
     {

@@ -14,7 +14,7 @@ public sealed class PaxosClientOptions
 
     /// <summary>
     /// The addresses of some members' remoting, each as HOST:PORT. Without <see cref="Discovery"/>, they must be set here or in HOCON. A
-    /// configuration may have them as one text with commas, which replaces the items of all files.
+    /// configuration may have them as one text with commas, which replaces the whole list of an earlier file.
     /// </summary>
     public IList<string>? Contacts { get; set; }
 

@@ -92,16 +92,16 @@ public sealed class ConfigurationTests
         "Did you mean 'Contacts'?",
         Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxosClient(Section("Paxos:Contact:0=host:1"))).Message);
 
-    // Each argument after the first is one source, from the earliest to the latest.
+    // Each argument after the first is one source, and a later source overrides an earlier one.
     [Theory]
     [InlineData("a:1 b:1", "=a:1, b:1,")]
     [InlineData("dev:1", "=a:1,b:1", "=dev:1")]
     [InlineData("dev:1", ":0=a:1 :1=b:1", "=dev:1")]
-    [InlineData("a:1 b:1", "=a:1,b:1", ":0=dev:1")]
-    [InlineData("c:1 d:1", ":0=a:1 :1=b:1", "=c:1,d:1", ":0=dev:1")]
-    [InlineData("dev:1", "=", ":0=dev:1")]
+    [InlineData("dev:1", "=a:1,b:1", ":0=dev:1")]
+    [InlineData("dev:1", ":0=a:1 :1=b:1", "=c:1,d:1", ":0=dev:1")]
+    [InlineData("", ":0=a:1 :1=b:1", "=")]
     [InlineData("dev:1 b:1", ":0=a:1 :1=b:1", ":0=dev:1")]
-    public void A_text_with_commas_replaces_the_items_of_all_sources(string contacts, params string[] sources)
+    public void A_text_with_commas_replaces_a_whole_list_and_is_replaced_whole(string contacts, params string[] sources)
     {
         var all = new ConfigurationBuilder();
         foreach (var source in sources)
@@ -111,6 +111,11 @@ public sealed class ConfigurationTests
 
         Assert.Equal(contacts, string.Join(' ', config.GetStringList("paxos.client.contacts")));
     }
+
+    [Fact]
+    public void A_text_and_a_list_in_one_source_are_refused() => Assert.Contains(
+        "'Paxos:Founders' is both a text and a list",
+        Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxos(Section("Paxos:Founders=a,b", "Paxos:Founders:0=c"))).Message);
 
     [Fact]
     public void A_text_replaces_all_members_of_an_earlier_source()
