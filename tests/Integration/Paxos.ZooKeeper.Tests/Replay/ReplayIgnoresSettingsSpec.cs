@@ -20,6 +20,7 @@ public sealed class ReplayIgnoresSettingsSpec
     private static readonly Dictionary<string, string> Others = new()
     {
         ["paxos.memory-bytes"] = "1MiB",
+        ["paxos.bootstrap"] = "off",
         ["paxos.decisions.disk-reserve-bytes"] = "1",
         ["paxos.election.preferred-leaders"] = "[a]",
         ["paxos.http-address"] = "\"127.0.0.1:1\"",
