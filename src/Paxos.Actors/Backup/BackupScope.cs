@@ -7,8 +7,8 @@ namespace Paxos.Actors.Backups;
 
 /// <summary>Decides which groups the backup of this node copies, and which it may omit.</summary>
 /// <remarks>
-/// Invariant: a backup has each group that any node could copy. It omits only a group that has not begun, or that a majority of the voters
-/// does not host. Such a group has no quorum, and would fail every backup until a rollout ends, or for ever.
+/// Invariant: a backup has each group that has begun and that any member hosts, or it fails. It omits only a group that has not begun, or
+/// that no member hosts. Such a group would fail every backup until a rollout ends, or for ever.
 /// </remarks>
 /// <param name="known">The groups that this node has ever hosted.</param>
 internal sealed class BackupScope(StatusBoard board, IEnumerable<string> known)
@@ -20,10 +20,12 @@ internal sealed class BackupScope(StatusBoard board, IEnumerable<string> known)
 
     private Configuration? Members => board.Logs.Membership.State.InForce?.Configuration;
 
+    private IEnumerable<PeerHeartbeat> Others => board.Peers.LastOfAll.Where(peer => Members?.Names(peer.Member) == true);
+
     /// <summary>Returns the groups of the cluster that are not among the copied ones.</summary>
     public List<string> Omitted(IEnumerable<GroupId> copied) =>
     [
-        .. board.Peers.LastOfAll.Where(peer => Members?.Names(peer.Member) == true).SelectMany(peer => peer.Groups)
+        .. Others.SelectMany(peer => peer.Groups)
             .Concat(known)
             .Concat(board.Logs.All.Select(log => log.Group.ToString()))
             .Except(copied.Select(group => group.ToString()))
@@ -32,16 +34,31 @@ internal sealed class BackupScope(StatusBoard board, IEnumerable<string> known)
 
     /// <summary>Call this after a quorum has answered, because only its heartbeats name the groups that this node lacks.</summary>
     /// <param name="roster">From a linearizable read. This node may not have opened a group that has just begun.</param>
-    /// <exception cref="NotAppliedException">The backup would lack a group that other nodes can copy.</exception>
-    public void RequireWhole(IEnumerable<string> omitted, GroupRoster roster)
+    /// <exception cref="NotAppliedException">The backup would lack a group that is in use.</exception>
+    public void RequireWhole(IReadOnlyList<string> omitted, GroupRoster roster)
     {
         List<string> lacking = [.. omitted.Where(group => MayHaveQuorum(group) && !WaitsToBegin(group))];
-        if (lacking.Count == 0)
-            return;
-        throw new NotAppliedException(
-            NotAppliedReason.NotMember,
-            $"A backup of node {board.Self} would lack these groups, which other members may serve: {string.Join(", ", lacking)}. "
-            + "Ask a member that runs them, start the voters that are down, or start this node with their state machines.");
+        if (lacking.Count > 0)
+        {
+            throw new NotAppliedException(
+                NotAppliedReason.NotMember,
+                $"A backup of node {board.Self} would lack these groups, which other members may serve: {string.Join(", ", lacking)}. "
+                + "Ask a member that runs them, start the voters that are down, or start this node with their state machines.");
+        }
+        List<string> stranded = [.. omitted.Where(group => HasBegun(group) && HasHost(group))];
+        if (stranded.Count > 0)
+        {
+            throw new NotAppliedException(
+                NotAppliedReason.NotMember,
+                "A backup would lack these groups, which have begun, but which only a minority of the voters hosts: "
+                + $"{string.Join(", ", stranded)}. Start a majority with their state machines. To give up their data, start all members "
+                + "without them.");
+        }
+
+        bool HasHost(string group) => Hosted(group) is not null || Others.Any(peer => peer.Groups.Contains(group));
+
+        bool HasBegun(string group) =>
+            roster.Starts.ContainsKey(group) || board.Logs.Begun.Contains(group) || Others.Any(peer => peer.Begun.Contains(group));
 
         bool WaitsToBegin(string group) => Hosted(group) is { State.WhyClosed: not null } && !roster.Starts.ContainsKey(group);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Paxos.Protocol;
@@ -35,6 +36,7 @@ internal static class FormationFormat
             SentTo = heartbeat.SentTo,
             ReachedAt = heartbeat.ReachedAt,
             Protocols = { heartbeat.Protocols?.ToDictionary() ?? [] },
+            Begun = { heartbeat.Begun },
             QuotaBytes = heartbeat.QuotaBytes,
             MemoryBytes = heartbeat.MemoryBytes,
             Removed = heartbeat.Removed?.ToProto() ?? ByteString.Empty,
@@ -99,7 +101,8 @@ internal static class FormationFormat
         proto.BypassesQuarantines,
         proto.Announced is { Source: not null } known
             ? new(BasicFormat.FromProto(known.Source), known.Process, known.Position, known.Earlier)
-            : null);
+            : null,
+        proto.Begun.ToImmutableArray());
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

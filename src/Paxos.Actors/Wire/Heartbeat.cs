@@ -23,6 +23,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="IsUnready">True if the sender must not be handed a leadership. Elections ignore it.</param>
 /// <param name="BypassesQuarantines">True if the sender can reach the receiver in spite of a quarantine.</param>
 /// <param name="Announced">What the sender knows of the receiver's store from the receiver's heartbeats, also from earlier ones.</param>
+/// <param name="Begun">See <see cref="State.LogGroups.Begun"/>.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -47,4 +48,5 @@ internal sealed record Heartbeat(
     Protocol.SingleDecree.Cursor? Cursor = null,
     bool IsUnready = false,
     bool BypassesQuarantines = false,
-    Protocol.SingleDecree.Announcement? Announced = null) : Message;
+    Protocol.SingleDecree.Announcement? Announced = null,
+    EquatableArray<string> Begun = default) : Message;

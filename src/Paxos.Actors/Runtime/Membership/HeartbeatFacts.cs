@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Roles;
@@ -49,7 +50,8 @@ internal sealed class HeartbeatFacts(
         Cursor: formation.Newest?.FindOrEvicted(peer) is { } member && node.Board.Decisions.Known is { } known
             ? new(member, known.State.CursorOf(member))
             : null,
-        Announced: directory.PeerStores.Of(peer));
+        Announced: directory.PeerStores.Of(peer),
+        Begun: node.Board.Logs.Begun.ToImmutableArray());
 
     public void Publish(Member from, Heartbeat heartbeat)
     {
@@ -63,6 +65,7 @@ internal sealed class HeartbeatFacts(
             IsLagging = heartbeat.IsLagging,
             IsUnready = heartbeat.IsUnready,
             Groups = heartbeat.Protocols?.Keys ?? [],
+            Begun = [.. heartbeat.Begun.Union(Peers.LastOf(from)?.Begun ?? [])],
             Obstacle = heartbeat.Obstacle,
             Stored = heartbeat.StoredThrough is { } position ? new(from, position) : Peers.LastOf(from.Id)?.Stored,
         });

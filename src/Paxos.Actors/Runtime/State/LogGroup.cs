@@ -73,6 +73,11 @@ internal sealed class LogGroups(IReadOnlyList<LogGroup> all)
     /// <summary>The groups that already have members. Only these need to follow a change of the members.</summary>
     public IEnumerable<LogGroup> Open => all.Where(group => group.State.WhyClosed is null);
 
+    /// <summary>The hosted groups of state machines whose log has entries on this node, as far as it has read its journal.</summary>
+    public IEnumerable<string> Begun => all.Where(group => group.Board is { HasEntries: true } or { Applied: > 0 })
+        .Select(group => group.Group.ToString())
+        .Where(name => !PaxosSettings.IsRegisterGroup(name));
+
     /// <summary>The group whose log has the changes of the members. The other groups follow it.</summary>
     public LogGroup Membership => all.First(group => group.Group == GroupId.Default);
 }

@@ -22,6 +22,9 @@ internal sealed record PeerHeartbeat(Member Member, string Address, string? Http
     /// <summary>The groups that the member hosts.</summary>
     public IEnumerable<string> Groups { get; init; } = [];
 
+    /// <summary>The groups that any of its heartbeats has named as begun. After a restart, it must first read their logs again.</summary>
+    public IEnumerable<string> Begun { get; init; } = [];
+
     /// <inheritdoc cref="StoreCondition.Obstacle"/>
     public string? Obstacle { get; init; }
 

@@ -19,19 +19,23 @@ public sealed class WholeBackupSpec
     [InlineData("abc", "bc", "refused whole whole")]
     [InlineData("", "bc", "refused whole whole")]
     [InlineData("", "a", "omits omits omits")]
-    [InlineData("abc", "a", "omits omits omits")]
+    [InlineData("abc", "a", "refused refused refused")]
+    [InlineData("ab", "a", "refused refused refused")]
+    [InlineData("abc", "a", "refused refused refused", "paxos.protocol = raft")]
+    [InlineData("b", "a", "omits omits omits")]
     [InlineData("abc", "", "omits omits omits")]
     [InlineData("abc", "bc", "refused refused down")]
     // Node b cannot know whether the group has begun on a and c.
     [InlineData("", "a", "omits refused down")]
-    public Task A_backup_omits_a_group_only_if_a_majority_does_not_host_it(string before, string after, string expected) =>
+    public Task A_backup_omits_only_a_group_that_never_began_or_has_no_host(
+        string before, string after, string expected, string settings = "") =>
         VirtualTime.RunAsync(async () =>
         {
-            await using var cluster = Simulated.Create();
+            await using var cluster = Simulated.Create(settings);
             foreach (var node in cluster.Names)
                 cluster.Start(node, before.Contains(node, StringComparison.Ordinal) ? Leases : "");
             await cluster.ReadyAsync();
-            if (before is not "")
+            if (before.Length > 1)
                 await Eventually.SucceedsAsync(() => AcquireAsync(cluster["a"]));
             if (expected.EndsWith("down", StringComparison.Ordinal))
                 await cluster.CrashAsync("c");
@@ -61,6 +65,26 @@ public sealed class WholeBackupSpec
         await (await cluster.RestartAsync("a", more: Leases)).ReadyAsync();
         Assert.Equal("whole", await BackUpAsync(cluster["a"]));
     });
+
+    [Theory]
+    [InlineData("b", Leases, "whole")]
+    [InlineData("a", "paxos.leases = off", "omits")]
+    public Task Each_remedy_for_a_group_on_a_minority_ends_the_refusal(string node, string more, string expected) =>
+        VirtualTime.RunAsync(async () =>
+        {
+            await using var cluster = await Simulated.StartAsync(Leases);
+            await Eventually.SucceedsAsync(() => AcquireAsync(cluster["a"]));
+            foreach (var other in (string[])["b", "c"])
+                await cluster.RestartAsync(other, more: "paxos.leases = off");
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
+            var refusal = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["c"].BackupAsync(Stream.Null));
+            Assert.Contains($"only a minority of the voters hosts: {LeaseGroup.Name}.", refusal.Message, StringComparison.Ordinal);
+
+            await cluster.RestartAsync(node, more: more);
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
+
+            Assert.Equal(expected, await BackUpAsync(cluster["a"]));
+        });
 
     private static Task<Value> AcquireAsync(ILeaseSource node) =>
         node.Leases!.ApplyAsync(new LeaseCommand.Acquire("job", "me", 1, 30_000, Waits: false, "").Encode(), null, default);

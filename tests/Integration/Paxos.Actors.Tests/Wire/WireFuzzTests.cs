@@ -52,7 +52,8 @@ public sealed class WireFuzzTests : IDisposable
             "b:4053",
             "localhost:4053",
             new Dictionary<string, string> { ["default"] = "raft" },
-            Cursor: new(B, 17)),
+            Cursor: new(B, 17),
+            Begun: new(["shop"])),
         new Heartbeat(new Hello(null, false, 0, null), null, 1, "", new Dictionary<NodeId, string>()),
         new Heartbeat(new Hello(null, false, 0, null) { Rules = 5 }, null, 1, "", new Dictionary<NodeId, string>()),
     ];
