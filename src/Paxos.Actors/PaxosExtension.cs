@@ -215,22 +215,29 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     internal bool StartsOver => node.Board.StartsOver;
 
     /// <summary>
-    /// Completes when this node serves calls (<see cref="NodeStatus.IsReady"/>). The node logs at INFO what it waits for, also
-    /// without this call.
+    /// Completes when this node serves calls (<see cref="NodeStatus.IsReady"/>), but does not wait for room on a voter's disk. The node
+    /// logs at INFO what it waits for, also without this call.
     /// </summary>
     /// <exception cref="OperationCanceledException">The wait was canceled. The message says what is missing.</exception>
     /// <exception cref="NotAppliedException">The node was refused or has failed, so it will never be ready.</exception>
-    public Task ReadyAsync(CancellationToken ct = default) => WaitUntilReadyAsync(() => Status.Missing, ct);
+    public Task ReadyAsync(CancellationToken ct = default) => WaitUntilReadyAsync(() => Serving.Missing, ct);
 
-    /// <summary>Waits like a readiness probe, see <see cref="NodeStatus.WithoutPendingGroups"/>.</summary>
+    /// <summary>Waits like <see cref="ReadyAsync"/>, but see <see cref="NodeStatus.WithoutPendingGroups"/>.</summary>
     internal Task ReadyWithoutPendingGroupsAsync(CancellationToken ct) =>
-        WaitUntilReadyAsync(() => Status.WithoutPendingGroups().Missing, ct);
+        WaitUntilReadyAsync(() => Serving.WithoutPendingGroups().Missing, ct);
 
     /// <summary>Returns why an orchestrator must wait for this node, whose app makes its calls as a client, or null.</summary>
     internal string? WhyAwaited() => node.Board.Reported.StandsBy ? null : Status.WithoutPendingGroups().Missing;
 
-    /// <summary>Waits until <see cref="WhyAwaited"/> returns null.</summary>
-    internal Task ReadyOrStandingByAsync(CancellationToken ct) => WaitUntilReadyAsync(WhyAwaited, ct);
+    /// <summary>Waits like <see cref="ReadyWithoutPendingGroupsAsync"/>, unless the node stands by.</summary>
+    internal Task ReadyOrStandingByAsync(CancellationToken ct) =>
+        WaitUntilReadyAsync(() => node.Board.Reported.StandsBy ? null : Serving.WithoutPendingGroups().Missing, ct);
+
+    /// <inheritdoc cref="VoteReport.WhyRoomIsNeeded"/>
+    internal string? WhyRoomIsNeeded => node.Status.Votes.WhyRoomIsNeeded();
+
+    // A start that waited for room would be restarted for ever, and would take a working vote away.
+    private NodeStatus Serving => node.Status.Read(needsRoom: false);
 
     private async Task WaitUntilReadyAsync(Func<string?> whatIsMissing, CancellationToken ct)
     {

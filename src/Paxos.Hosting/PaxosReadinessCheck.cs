@@ -27,7 +27,11 @@ public sealed class PaxosReadinessCheck : IAkkaHealthCheck
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
-            return HealthCheckResult.Healthy(await ConfirmAsync(paxos, patience.Token).ConfigureAwait(false));
+            var confirmation = await ConfirmAsync(paxos, patience.Token).ConfigureAwait(false);
+            // A full voter serves, but a rollout must wait for it.
+            return context.ActorSystem.TryGetExtension<PaxosExtension>(out var own) && own.WhyRoomIsNeeded is { } full
+                ? new HealthCheckResult(context.Registration.FailureStatus, own.WhyAwaited() ?? full)
+                : HealthCheckResult.Healthy(confirmation);
         }
         catch (Exception e) when (e is PaxosException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

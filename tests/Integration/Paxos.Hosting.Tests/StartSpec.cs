@@ -6,6 +6,7 @@ using Akka.Remote.Hosting;
 using LinqToDB;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
@@ -16,7 +17,7 @@ namespace Paxos.Hosting.Tests;
 public sealed class StartSpec : IDisposable
 {
     private readonly TemporaryDirectory directory = new();
-    private readonly List<int> ports = [.. FreePorts.Take(2)];
+    private readonly List<int> ports = [.. FreePorts.Take(3)];
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -107,6 +108,33 @@ public sealed class StartSpec : IDisposable
         var probe = new AkkaHealthCheckContext(a.Services.GetRequiredService<ActorSystem>());
         Assert.Equal("The node serves calls.", (await new PaxosReadinessCheck().CheckHealthAsync(probe, Ct)).Description);
         await Task.WhenAll(a.StopAsync(Ct), b.StopAsync(Ct));
+    }
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task A_full_voter_starts_and_fails_its_readiness_check()
+    {
+        var members = Enumerable.Range(0, 3).ToDictionary(i => $"{"abc"[i]}", i => $"127.0.0.1:{ports[i]}");
+        using IHost a = Member("a", reserve: 1), b = Member("b", reserve: 1), c = Member("c", reserve: 1L << 50);
+
+        await Task.WhenAll(a.StartAsync(Ct), b.StartAsync(Ct), c.StartAsync(Ct));
+
+        var node = c.Services.GetRequiredService<PaxosExtension>();
+        using var bound = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        while (node.Status.Missing?.Contains("This voter has reached", StringComparison.Ordinal) != true)
+            await timer.WaitForNextTickAsync(bound.Token);
+        await node.ReadyAsync(bound.Token);
+        var system = c.Services.GetRequiredService<ActorSystem>();
+        var probe = new AkkaHealthCheckContext(system) { Registration = new("ready", _ => null!, HealthStatus.Degraded, []) };
+        var result = await new PaxosReadinessCheck().CheckHealthAsync(probe, Ct);
+        Assert.Equal(HealthStatus.Degraded, result.Status);
+        Assert.Contains("disk reserve", result.Description, StringComparison.Ordinal);
+        await Task.WhenAll(a.StopAsync(Ct), b.StopAsync(Ct), c.StopAsync(Ct));
+
+        IHost Member(string name, long reserve) => Build(
+            options => (options.Node, options.DataDirectory, options.Members) = (name, directory[name], members),
+            akka => akka.AddHocon($"paxos.decisions.disk-reserve-bytes = {reserve}", HoconAddMode.Prepend));
     }
 
     [Theory]

@@ -21,13 +21,14 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
 
     private LogGroups Logs => board.Logs;
 
-    public NodeStatus Read()
+    /// <param name="needsRoom">False: the status says only whether the node serves, which a full voter does.</param>
+    public NodeStatus Read(bool needsRoom = true)
     {
         var now = board.Current;
         var journalBytes = board.Reported.JournalBytes?.Invoke();
         // Most groups have the same configuration.
         var described = new Dictionary<Configuration, (ConfigurationStatus Members, bool IsConnected)>(ReferenceEqualityComparer.Instance);
-        return new NodeStatus(
+        var status = new NodeStatus(
             settings.Cluster,
             settings.Node,
             self.Incarnation,
@@ -41,6 +42,9 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             PreferredLeaders = board.Peers.Preferred.Named,
             Notices = now.IsFinal ? [] : board.Reported.Notices.InStatus(),
         };
+        return needsRoom && now.State == NodeState.Running && Votes.WhyRoomIsNeeded() is { } full
+            ? status with { Groups = [.. status.Groups.Select(group => WithReason(group, full))] }
+            : status;
 
         // A removed member is listed as long as a group still needs it.
         IEnumerable<NodeId> Others() => (described.Count > 0 ? described.Keys.SelectMany(configuration => configuration.Everyone) : settings.Members.Keys)
@@ -113,7 +117,10 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
 
     // The first group stands for the whole node.
     private string? Awaited(GroupId group) =>
-        group == GroupId.Default ? board.Decisions.WhyNotReady ?? Votes.WhyNotReady() ?? Votes.WhyRoomIsNeeded() : null;
+        group == GroupId.Default ? board.Decisions.WhyNotReady ?? Votes.WhyNotReady() : null;
+
+    private static GroupStatus WithReason(GroupStatus group, string reason) =>
+        group.Group == GroupId.Default.ToString() ? group with { Reason = group.Reason ?? reason } : group;
 
     public ConfigurationStatus Describe(Configuration configuration, ulong slot)
     {

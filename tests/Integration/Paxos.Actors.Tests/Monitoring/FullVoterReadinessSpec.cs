@@ -26,6 +26,11 @@ public sealed class FullVoterReadinessSpec
         Assert.All(full, node => Assert.Equal(1, cluster.CountLines($"{node}", "has reached its reserve")));
         Assert.Equal(unready, string.Concat(cluster.Up.Where(node => !cluster[node].Status.IsReady)));
         Assert.All(unready, node => Assert.Contains("reserve", cluster[$"{node}"].Status.Groups[0].Reason, StringComparison.Ordinal));
+        foreach (var node in full.Select(name => cluster[$"{name}"]))
+        {
+            Task[] waits = [node.ReadyAsync(), node.ReadyWithoutPendingGroupsAsync(default), node.ReadyOrStandingByAsync(default)];
+            Assert.All(waits, wait => Assert.True(wait.IsCompletedSuccessfully));
+        }
         await cluster[full[..1]].Register<string>("lamp").WriteAsync("on");
         SetFreeBytes(cluster, full, 1L << 39);
         await cluster.UntilAsync(() => cluster.Up.All(node => cluster[node].Status.IsReady), "all nodes are ready");
