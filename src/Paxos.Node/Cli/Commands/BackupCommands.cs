@@ -161,8 +161,13 @@ internal static class BackupCommands
         if (summary.IsPossiblyIncomplete)
             await error.WriteLineAsync($"Warning: {BackupContents.IncompleteWarning}");
         if (summary.OmittedGroups.Count > 0)
-            await error.WriteLineAsync($"Warning: the backup lacks these groups, which its node could not read: {string.Join(", ", summary.OmittedGroups)}.");
+            await error.WriteLineAsync(OmissionWarning(summary.OmittedGroups, summary.IsPossiblyIncomplete));
     }
+
+    /// <param name="isLastCopy">True for the backup of a node that had lost its files, which needs no quorum.</param>
+    internal static string OmissionWarning(IEnumerable<string> groups, bool isLastCopy) =>
+        $"Warning: the backup lacks these groups, which were {(isLastCopy ? "not running on its node" : "pending or no longer hosted")}: "
+        + $"{string.Join(", ", groups)}.";
 
     private static string Describe(BackupSummary summary) => string.Create(
         CultureInfo.InvariantCulture,

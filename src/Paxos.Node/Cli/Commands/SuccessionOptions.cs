@@ -53,8 +53,13 @@ internal sealed class SuccessionOptions
     public static UsageException Refusal(ArgumentException e) => new(Printable.Line(e.Message));
 
     /// <summary>Tells the operator what the new cluster means for the old one and its clients.</summary>
-    public static string Describe(RestoreOptions options, string? cluster) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{(options.Replace ? "The new cluster stops the nodes of the old one" : $"The new cluster needs paxos.cluster = {cluster}")}. "
-        + $"It ends the old sessions, locks and leases, and grants no lock in its first {options.GraceInForce.TotalSeconds} s (--grace).");
+    public static string Describe(RestoreOptions options, string? cluster)
+    {
+        var effect = options.Replace
+            ? "The new cluster stops the nodes of the old one. It ends the old sessions, locks and leases"
+            : $"The new cluster needs paxos.cluster = {cluster}. The old cluster and its clients are not affected. The new one begins "
+                + "without sessions, locks and leases";
+        return string.Create(
+            CultureInfo.InvariantCulture, $"{effect}, and grants no lock in its first {options.GraceInForce.TotalSeconds} s (--grace).");
+    }
 }
