@@ -137,6 +137,7 @@ internal static class NodeSetup
         };
         var logger = Logging.GetLogger(system, typeof(NodeSetup));
         board.Reported.Notices.Replace(NoticeTopic.Journal, node.Journal.Notices, logger);
+        board.Storage.OnWritesForbidden(node.Journal.WhyNoWrites, logger);
         // A restore has no state machines, and only fills the directory.
         var closed = setup.Succession.IsNone ? directory.KnownGroups().Except(Protocols(settings, setup).Keys) : [];
         board.Reported.Notices.Replace(NoticeTopic.ClosedGroups, [.. closed.Select(NotOpened)], logger);

@@ -190,7 +190,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 KeepLastCopy(lost.Path);
                 break;
             case Damaged damaged:
-                Fail(damaged.Reason);
+                Fail(damaged.Reason, damaged.NeedsRestart);
                 break;
             case LostRecords lost:
                 OnLoss(lost);
@@ -340,13 +340,13 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             Context.Stop(formation);
     }
 
-    private void Fail(string reason)
+    private void Fail(string reason, bool needsRestart = false)
     {
         // A role may meet the loss of a file before the watch does.
         if (directory.FindLostFile() is { } file)
             KeepLastCopy(file);
         else
-            StopTakingPart(NodeState.Failed, reason);
+            StopTakingPart(NodeState.Failed, reason, needsRestart);
     }
 
     private void KeepLastCopy(string lostFile)

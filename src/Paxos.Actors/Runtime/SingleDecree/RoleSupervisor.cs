@@ -101,7 +101,8 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         catch (InvariantException broken)
         {
             log.Error(broken, "An invariant of the decisions is broken.");
-            Context.Parent.Tell(new Damaged($"{broken.Message} This is a bug in Paxos. Keep the node's log file, and restart the node."));
+            Context.Parent.Tell(new Damaged(
+                $"{broken.Message} This is a bug in Paxos. Keep the node's log file, and restart the node.", NeedsRestart: true));
         }
     }
 

@@ -12,6 +12,9 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
 {
     private readonly Lock gate = new();
     private bool isPoolSuspect;
+
+    // True if the last look has failed although its connection was open.
+    private bool hasQueryFailed;
     private volatile bool isDisposed;
 
     // Null until the plugin has got its connection string.
@@ -44,8 +47,14 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
     protected virtual int TimeoutSeconds => 5;
 
     /// <summary>Returns the answers of a database that has never answered this process.</summary>
-    public static IReadOnlyList<Finding> Unavailable(Exception cause) =>
-        Finding.AllUncheckedBut($"It was unavailable when the node started: {cause.Message}", Finding.Yes(ReadsCommitted));
+    public IReadOnlyList<Finding> Unavailable(Exception cause) =>
+    [
+        Finding.Yes(ReadsCommitted),
+        .. Enum.GetValues<JournalQuestion>().Except([ReadsCommitted]).Select(question => new Finding(
+            question, JournalAnswer.Unknown, Flaw.Unreached,
+            $"The journal {Name} was unavailable when the node started ({cause.Message.ReplaceLineEndings(" ").TrimEnd('.')}). This node "
+            + "does not vote until it has checked the journal. Check the database.")),
+    ];
 
     /// <summary>Asks the database. If the connection is broken, opens another one.</summary>
     /// <exception cref="Exception">The database does not answer. Each driver has its own exceptions.</exception>
@@ -61,6 +70,7 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
             }
             catch
             {
+                hasQueryFailed = database.IsOpen;
                 database.Dispose();
                 throw;
             }
@@ -71,6 +81,7 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
     public IReadOnlyList<Finding> Look()
     {
         using var untraced = Untraced.Begin();
+        hasQueryFailed = false;
         try
         {
             if (Interlocked.Exchange(ref isPoolSuspect, false))
@@ -79,6 +90,11 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
             if (findings.Any(finding => finding.Flaw == Flaw.ReadOnly))
                 SuspectPool();
             return findings;
+        }
+        // A proxy or a restricted user may refuse a query for ever, so this must not keep the node from voting.
+        catch (Exception e) when (last is null && hasQueryFailed)
+        {
+            return Finding.AllUncheckedBut($"The check has failed: {e.Message}", Finding.Yes(ReadsCommitted));
         }
         catch (Exception e)
         {

@@ -35,6 +35,9 @@ internal enum Flaw
     /// <summary>The node cannot ask.</summary>
     Unchecked,
 
+    /// <summary>The check has not reached the database since the node started.</summary>
+    Unreached,
+
     /// <summary>The server would not sync a commit, but the node makes it do so.</summary>
     CommitForced,
 

@@ -5,8 +5,9 @@ namespace Paxos.Actors.Storage;
 
 /// <summary>Decides what a node does about the answers of its journal, after the checks have mended what they can.</summary>
 /// <remarks>
-/// Invariant: a node writes no record while it knows that a crash would lose it, or that the table is not its own. Each other answer than
-/// yes is a notice, because a check can fail on all nodes while their journals work.
+/// Invariant: a node writes no record while it knows that a crash would lose it, or that the table is not its own, or before its
+/// check has reached the database. Each other answer than yes is a notice, because a check can fail on all nodes while their journals
+/// work.
 /// </remarks>
 internal static class JournalPolicy
 {
@@ -35,14 +36,15 @@ internal static class JournalPolicy
     }
 
     /// <summary>Returns why a running node must write nothing until the cause is gone, or null.</summary>
-    public static string? WhyNoWrites(IEnumerable<Finding> findings) =>
-        findings.FirstOrDefault(finding => finding.Flaw == Flaw.NotDurable)?.Text;
+    public static string? WhyNoWrites(IEnumerable<Finding> findings) => findings
+        .FirstOrDefault(finding => finding.Flaw is Flaw.NotDurable or Flaw.Unreached or Flaw.SecondProcess or Flaw.OtherOwner)?.Text;
 
     /// <summary>Returns why a running node must stop for good, or null. Its memory and its journal may differ by then.</summary>
     public static Fatal? FaultOf(IEnumerable<Finding> findings) => findings
         .Select(finding => finding.Flaw switch
         {
-            Flaw.SecondProcess or Flaw.OtherOwner => new Damaged(finding.Text),
+            Flaw.SecondProcess => new Damaged($"{finding.Text} Then restart this node.", NeedsRestart: true),
+            Flaw.OtherOwner => new Damaged(finding.Text),
             Flaw.FileLost => new FileLost(finding.Text),
             _ => (Fatal?)null,
         })
@@ -51,7 +53,7 @@ internal static class JournalPolicy
     /// <summary>Returns the notices for a node that goes on. <see cref="WhyNoWrites"/> is a notice of the node's storage instead.</summary>
     public static IReadOnlyList<Notice> NoticesOf(string journal, IReadOnlyList<Finding> findings) =>
     [
-        .. findings.Where(finding => finding.Flaw is not (Flaw.None or Flaw.Unchecked or Flaw.NotDurable))
+        .. findings.Where(finding => finding.Flaw is not (Flaw.None or Flaw.Unchecked or Flaw.NotDurable or Flaw.Unreached))
             .Select(finding => NoticeOf(journal, finding)),
         .. findings.Where(finding => finding.Flaw == Flaw.Unchecked).ToList() is [_, ..] open ? [Unchecked(journal, open)] : (Notice[])[],
     ];

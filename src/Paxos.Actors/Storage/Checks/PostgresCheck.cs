@@ -47,6 +47,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     private string? pluginConnectionString;
     private bool takesOptions;
     private bool setsLocally;
+    private string? pinnedCommit;
     private long key;
     private bool isLocked;
     private SessionUse sessions;
@@ -58,7 +59,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     /// <summary>It fixes synchronous_commit, so that no setting of the server, the database or the role can turn that off.</summary>
     public override string PluginConnectionString => pluginConnectionString ?? Database.ConnectionString;
 
-    /// <summary>True if commits waited for a standby at the last look.</summary>
+    /// <summary>True if the server named a synchronous standby at the last look.</summary>
     public bool HasStandby { get; private set; }
 
     // An app may have records of its own actors in the same table.
@@ -113,6 +114,13 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     protected override Finding AskReplicated()
     {
         HasStandby = Database.Ask(StandbyRecords.HasStandby) is true;
+        if (HasStandby && (pinnedCommit ?? Database.Ask($"SHOW {CommitSetting}")) is "local")
+        {
+            return Finding.No(IsDurable, Flaw.Unreplicated,
+                $"The journal {Name} has a synchronous standby, but this node's commits do not wait for it, because they have "
+                + $"{CommitSetting} = local. A failover can lose acknowledged writes, so do not fail over. To make a failover safe, set "
+                + $"{CommitSetting} = on for the journal's user and in its connection string, if that names it. Then restart the node.");
+        }
         return !HasStandby || isOurPlugin ? Finding.Yes(IsDurable) : Finding.No(IsDurable, Flaw.Unreplicated,
             $"The journal {Name} has a synchronous standby, but {Database.Plugin.Path}.class is changed, so this node cannot tell "
             + "whether the standby has confirmed a commit. A failover can lose acknowledged writes. Remove that setting.");
@@ -233,7 +241,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         };
         takesOptions = sessions != SessionUse.Shared && TakesOptions(pinned.ConnectionString);
         if (takesOptions)
-            pluginConnectionString = pinned.ConnectionString;
+            (pluginConnectionString, pinnedCommit) = (pinned.ConnectionString, commit);
         else
             UseWithoutOptions(named.ConnectionString);
     }

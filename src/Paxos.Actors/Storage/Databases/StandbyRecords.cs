@@ -10,11 +10,11 @@ namespace Paxos.Actors.Storage;
 /// <remarks>
 /// Invariant: a role reads no record that a failover to that standby would lose. The primary shows a record whose wait for the standby was
 /// ended by a cancel request, a closed session or a restart. The standby receives commits in their order, so any later commit that it
-/// confirms also confirms that record.
+/// confirms also confirms that record. With synchronous_commit = local, no commit waits, and <see cref="PostgresCheck"/> warns instead.
 /// </remarks>
 internal sealed class StandbyRecords
 {
-    /// <summary>A query whose answer is true if commits wait for a standby.</summary>
+    /// <summary>A query whose answer is true if the server names a synchronous standby.</summary>
     public const string HasStandby = "SELECT coalesce(current_setting('synchronous_standby_names', true), '') <> ''";
 
     private readonly CanceledCommits canceled = new();

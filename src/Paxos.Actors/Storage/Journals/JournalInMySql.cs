@@ -46,7 +46,7 @@ internal sealed class JournalInMySql(MySqlCheck check, string plugin, ulong? eve
             }
             catch (PaxosConfigurationException e) when (directory.IsFormed && e.InnerException is DbException cause)
             {
-                return (DatabaseCheck.Unavailable(cause), null);
+                return (check.Unavailable(cause), null);
             }
         }
 

@@ -182,10 +182,12 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
         if (failures.IsFinal(failure, records))
         {
             // No compaction follows, so the damage stays in its place for the next start and for 'paxos doctor'.
-            events.Publish(new Damaged(failure.InnerException is UnauthorizedAccessException
-                ? $"The journal {directory} cannot be compacted: {failure.Message}. Correct its permissions, and restart the node."
-                : $"The journal {directory} is damaged: {failure.Message}. It was read several times. "
-                + $"Without this record the node does not know what it promised. {StorageFault.WayBack("that directory")}"));
+            events.Publish(failure.InnerException is UnauthorizedAccessException
+                ? new Damaged(
+                    $"The journal {directory} cannot be compacted: {failure.Message}. Correct its permissions, and restart the node.",
+                    NeedsRestart: true)
+                : new Damaged($"The journal {directory} is damaged: {failure.Message}. It was read several times. "
+                    + $"Without this record the node does not know what it promised. {StorageFault.WayBack("that directory")}"));
             return;
         }
         var text = $"The oldest segment in {directory} could not be deleted, so the journal grows until a retry succeeds. Check the disk "

@@ -1,5 +1,7 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.SingleDecree;
+using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
@@ -40,6 +42,22 @@ public sealed class FailedStartSpec
         Assert.Contains("default.incoming", refused.Message, StringComparison.Ordinal);
         await cluster.StopAsync("c");
         obstacle.Delete();
+        await ServesAfterStartAsync(cluster);
+    });
+
+    [Fact]
+    public Task A_node_with_a_broken_invariant_asks_for_a_restart_and_serves_after_it() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        var node = cluster["c"];
+        await node.DecideAsync("color", "blue");
+
+        // No role may ask for a page of an epoch that is not sealed.
+        node.System.ActorSelection("/user/paxos/roles").Tell(new Relayed(new PageWanted(new("a"), Epoch: 9, Opened: null, After: 0)));
+
+        await cluster.UntilAsync(() => node.Status.State == NodeState.Failed, "c has failed");
+        Assert.Contains("This is a bug in Paxos", node.WhyRestartIsNeeded, StringComparison.Ordinal);
+        await cluster.StopAsync("c");
         await ServesAfterStartAsync(cluster);
     });
 

@@ -23,6 +23,7 @@ public sealed class CompactionFaultSpec
     [InlineData("message", "does not have record")]
     [InlineData("cut", "does not have record")]
     [InlineData("unreadable", "cannot be read")]
+    [InlineData("forbidden", "cannot be read")]
     [Trait("Tier", "ci")]
     public Task A_node_whose_compaction_finds_damage_stops_voting(string damage, string cause) => VirtualTime.RunAsync(async () =>
     {
@@ -41,9 +42,11 @@ public sealed class CompactionFaultSpec
             "the node fails",
             within: TimeSpan.FromSeconds(10));
         Assert.Contains($"{file} {cause}", cluster["a"].Status.Reason, StringComparison.Ordinal);
-        Assert.Contains("paxos members replace", cluster["a"].Status.Reason, StringComparison.Ordinal);
+        var remedy = damage is "forbidden" ? "restart the node" : "paxos members replace";
+        Assert.Contains(remedy, cluster["a"].Status.Reason, StringComparison.Ordinal);
+        Assert.Equal(damage is "forbidden", cluster["a"].WhyRestartIsNeeded is not null);
         await cluster.StopAsync("a");
-        if (damage != "unreadable")
+        if (damage is not ("unreadable" or "forbidden"))
             Assert.Contains(file, Assert.Throws<PaxosConfigurationException>(() => cluster.Start("a")).Message, StringComparison.Ordinal);
     });
 
@@ -108,6 +111,8 @@ public sealed class CompactionFaultSpec
         }
         if (damage == "unreadable")
             DiskOf(cluster).FailsRead = path => path == file;
+        if (damage == "forbidden")
+            DiskOf(cluster).FailsRead = path => path == file ? throw new UnauthorizedAccessException("Permission denied") : false;
         return file;
     }
 }

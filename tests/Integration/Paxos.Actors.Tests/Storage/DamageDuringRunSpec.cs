@@ -20,6 +20,7 @@ public sealed class DamageDuringRunSpec
             async () => await Record.ExceptionAsync(() => count.WriteAsync(1)) is not null && HasFailed(cluster),
             "the node fails");
         Assert.Contains(MalformedJournal.Cause, cluster["a"].Status.Reason, StringComparison.Ordinal);
+        Assert.Null(cluster["a"].WhyRestartIsNeeded);
     });
 
     private static bool HasFailed(SimulatedCluster cluster) => cluster["a"].Status.State == NodeState.Failed;

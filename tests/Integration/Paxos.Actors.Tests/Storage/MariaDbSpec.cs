@@ -106,10 +106,11 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
         await server.DisposeAsync();
 
         var node = cluster.Start("a", server.Settings(database));
-        var notices = node.Status.Notices;
+        var (notices, whyNoWrites) = (node.Status.Notices, node.Journal.WhyNoWrites);
         await server.InitializeAsync();
 
         Assert.Contains("was unavailable when the node started", Assert.Single(notices));
+        Assert.NotNull(whyNoWrites);
         await cluster.ReadyAsync();
         await cluster.UntilAsync(() => node.Status.Notices.Count == 0, "the database is checked");
         Assert.Equal("on", (await Lamp.ReadAsync())?.Value);

@@ -67,6 +67,29 @@ public sealed class PostgresSpec
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
     }
 
+    // The node waits until the server would have noticed a failed machine.
+    [PostgresFact]
+    [Trait("Tier", "nightly")]
+    public async Task A_node_that_loses_its_lock_asks_for_a_restart_and_serves_after_it()
+    {
+        await using var cluster = await PostgresSchemas.StartClusterAsync(nodes: 1);
+        await using (var copy = PostgresSchemas.Connect(cluster.SchemaOf("a")))
+        {
+            await copy.OpenAsync();
+            PostgresDatabase.Ask(copy, $"""
+                SELECT pg_terminate_backend(pid), pg_advisory_lock(classid::bigint << 32 | objid::bigint) FROM pg_locks
+                WHERE locktype = 'advisory' AND objid = '{cluster.SchemaOf("a")}'::regnamespace::oid
+                """);
+
+            await cluster.UntilAsync(() => cluster["a"].Status.State == NodeState.Failed, "a has stopped");
+        }
+
+        Assert.Matches("is in use by another process.*restart this node", cluster["a"].WhyRestartIsNeeded);
+        await cluster.CrashAsync("a");
+        cluster.StartOnPostgres("a");
+        await cluster.ReadyAsync();
+    }
+
     [PostgresFact]
     public async Task A_node_stops_if_its_database_is_replaced_by_an_older_copy()
     {

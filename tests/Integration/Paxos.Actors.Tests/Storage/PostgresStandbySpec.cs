@@ -76,6 +76,33 @@ public sealed class PostgresStandbySpec : IAsyncLifetime, IDisposable
         await node.HasNoticeAsync("has a synchronous standby");
     }
 
+    [PostgresTheory]
+    [InlineData(ProviderName.PostgreSQL15, "local", "")]
+    [InlineData(ProviderName.PostgreSQL15, "on", "Options=-c synchronous_commit=local")]
+    [InlineData("Npgsql", "local", "")]
+    public async Task A_node_whose_commits_are_local_votes_and_warns_of_a_standby(string provider, string ofUser, string more)
+    {
+        // With the provider Npgsql, the plugin would create a table that gets a notice of its own.
+        Ask("""
+            CREATE TABLE journal (
+              ordering bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, created bigint, deleted boolean, persistence_id varchar(255),
+              sequence_number bigint, message bytea, manifest varchar(500), identifier integer, tags varchar(100), writer_uuid varchar(128),
+              CONSTRAINT journal_uq UNIQUE (persistence_id, sequence_number))
+            """);
+        Ask($"ALTER ROLE current_user SET synchronous_commit = {ofUser}");
+        await using (var node = await AppNode.StartAsync(directory["a"], Settings(provider, more)))
+        {
+            Assert.Empty(node.Notices);
+
+            await SetStandbyAsync("silent");
+
+            await node.HasNoticeAsync("synchronous_commit = local");
+            await node.Paxos.Register<string>("lamp").WriteAsync("on");
+        }
+        await using var restarted = await AppNode.StartAsync(directory["a"], Settings(provider, more));
+        Assert.Contains("do not fail over", Assert.Single(restarted.Notices));
+    }
+
     private string Settings(string provider, string more) =>
         $"paxos.operation-timeout = 5s\n{AppNode.Sql(provider, $"{server.ConnectionString("postgres")};{more}")}";
 
