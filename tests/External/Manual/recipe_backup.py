@@ -35,7 +35,7 @@ def follow(account: Account, terminal: Terminal) -> None:
         terminal.until(lambda: node.process.poll() is not None, 'the node stops')
 
     install(account, terminal)
-    start('PAXOS__INIT=on PAXOS__MEMBERS=a=10.0.0.1:4053')
+    start('PAXOS__INIT=true PAXOS__MEMBERS=a=10.0.0.1:4053')
     run(f'install -D -m 755 <(printf %s {shlex.quote(script)}) {job}')
     for night in ('1', '2'):
         run(f'paxos set night {night} {options}')

@@ -64,7 +64,8 @@ internal sealed class FormationReport(
     public string WhyForming() => orders.IsOrderMissing && formation is { Genesis: null, WaitsToBeAdded: false }
         ? $"{WhyNotFounded()} The data directory {Path.GetFullPath(node.Settings.DataDirectory)} is empty, and nobody has "
             + "ordered a new cluster. If the cluster has existed before, start its nodes with their old data directories. If it is new, "
-            + "run 'paxos init' once, or pass --init (paxos.init = on, or the option Init of an app) to one start of one founder."
+            + "run 'paxos init' once, or give one start of one founder the order: --init for 'paxos node', and for an app the option "
+            + "Init, such as with the argument --Paxos:Init=true. An app with WaitUntilReady can take only that order."
         : WhyNotFounded();
 
     /// <summary>Returns what a node that is forming waits for, apart from an order.</summary>
