@@ -165,8 +165,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
         {
             throw new ArgumentException(
                 $"The permission '{folder}' needs log rules {LogRules.Folders}. Upgrade and start all members, without "
-                + $"paxos.log.newest-rules. Until then, write '{folder}/' for the keys in that folder, or '{folder}*' for all keys that "
-                + $"begin with '{folder}'.");
+                + $"paxos.log.newest-rules. Until then, write '{folder}/' for the keys in that folder.");
         }
     }
 

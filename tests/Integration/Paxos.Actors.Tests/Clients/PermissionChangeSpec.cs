@@ -50,7 +50,7 @@ public sealed class PermissionChangeSpec
 
         var refusal = await Assert.ThrowsAsync<ArgumentException>(() => AddAsync("shop"));
 
-        Assert.Contains("write 'shop/' for the keys in that folder, or 'shop*'", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("write 'shop/' for the keys in that folder", refusal.Message, StringComparison.Ordinal);
         Assert.True(await AddAsync("shop*"));
     });
 }
