@@ -90,6 +90,10 @@ internal static class NodeSetup
         return groups.ToDictionary(group => group, group => settings.ProtocolOf(new GroupId(group)));
     }
 
+    private static Notice OrderIsLeft => new(
+        "This start has the order to found a cluster (paxos.init), but the node is a member already. Remove the order, and restart the "
+        + "node. Otherwise the founders found an empty cluster if their volumes are ever missing.");
+
     private static Notice NotOpened(string group) => new(
         $"The data directory has the group {group}, but this release of the app does not open it. The node neither votes in that group nor "
         + "includes it in backups, and keeps its files. If you still need the group, start a release and settings that have its state "
@@ -141,6 +145,8 @@ internal static class NodeSetup
         // A restore has no state machines, and only fills the directory.
         var closed = setup.Succession.IsNone ? directory.KnownGroups().Except(Protocols(settings, setup).Keys) : [];
         board.Reported.Notices.Replace(NoticeTopic.ClosedGroups, [.. closed.Select(NotOpened)], logger);
+        if (settings.Init && directory.IsFormed)
+            notices.Raise(NoticeTopic.Rollout, OrderIsLeft, logger);
         // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the
         // meter's. When it has run, a new actor system may open the directory.
         system.RegisterOnTermination(() =>

@@ -101,6 +101,13 @@ public sealed class TypedSettingsTests : IDisposable
         Assert.Contains("paxos.insecure", Assert.Throws<UsageException>(() => Compose("", ("Paxos__Insecure", "127.0.0.1:1"))).Message);
 
     [Fact]
+    public void The_order_to_found_is_refused_in_a_file_but_not_in_a_variable()
+    {
+        Assert.Contains("remove paxos.init", Assert.Throws<UsageException>(() => Compose("paxos.init = on")).Message);
+        Assert.True(Compose("paxos.init = off", ("PAXOS__INIT", "true")).Settings.Init);
+    }
+
+    [Fact]
     public void Log_rules_below_the_oldest_stop_the_start() =>
         Assert.Contains("Remove the setting", Assert.Throws<UsageException>(() => Compose("paxos.log.newest-rules = 11")).Message);
 

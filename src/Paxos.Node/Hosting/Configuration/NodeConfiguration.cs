@@ -125,10 +125,15 @@ internal sealed class NodeConfiguration
 
         var file = options.ConfigFile is null ? "" : NodeFile.Read(options.ConfigFile);
         // All are one text, so that a later list of members replaces an earlier one. Akka would merge a fallback's list.
-        Config With(EnvironmentSettings variables) =>
-            NodeFile.Parse(options.ConfigFile ?? "the options", $"{file}\n{variables.ToHocon()}\n{ToHocon(options, members, bind)}");
+        Config With(EnvironmentSettings variables, string afterFile = "") => NodeFile.Parse(
+            options.ConfigFile ?? "the options", $"{file}\n{afterFile}\n{variables.ToHocon()}\n{ToHocon(options, members, bind)}");
         var given = With(options.Environment);
         var settings = ReadSettings(options.ConfigFile, given, bind);
+        if (settings.Init && !ReadSettings(options.ConfigFile, With(options.Environment, "paxos.init = off"), bind).Init)
+        {
+            throw new UsageException($"{options.ConfigFile}: remove paxos.init. In a file, it would found an empty cluster whenever "
+                + "the volumes are missing. Run 'paxos init' once, or pass --init to one start.");
+        }
         ExistingNode.Check(settings, options.Environment, variables => TryReadSettings(With(variables)));
         List<string> warnings = [.. options.Environment.Warnings, .. SimilarMembers(settings)];
         CheckRemoting(given, settings);

@@ -60,11 +60,15 @@ public sealed class FoundingSpec
         cluster.Start("c");
         await cluster.ReadyAsync();
         await cluster["a"].DecideAsync("orders/17", "ann");
+        Assert.False(NamesTheOrder());
 
         await cluster.RestartAsync("b", more: order);
 
         await cluster.ReadyAsync();
         Assert.Equal("ann", await cluster["b"].DecideAsync("orders/17", "bob"));
+        Assert.Equal(order is "paxos.init = on", NamesTheOrder());
+
+        bool NamesTheOrder() => cluster["b"].Status.Notices.Any(notice => notice.Contains("Remove the order", StringComparison.Ordinal));
     });
 
     [Theory]
