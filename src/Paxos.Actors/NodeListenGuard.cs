@@ -12,7 +12,7 @@ internal static class NodeListenGuard
     /// <exception cref="PaxosConfigurationException">A setting is wrong.</exception>
     public static void Check(ActorSystem system)
     {
-        SettingCheck.Run(system);
+        PaxosSetup.CheckSettings(system);
         var config = system.Settings.Config.WithFallback(PaxosSettings.Defaults());
         if (ClusterRole.In(config) is not "")
             ClientSettings.Check(system);

@@ -27,7 +27,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 
     internal PaxosClient(ExtendedActorSystem system)
     {
-        SettingWarnings.Log(system, SettingCheck.Run(system));
+        SettingWarnings.Log(system, SettingCheck.Run(system.Settings.Config));
         ListenGuard.ThrowIfRefused(system);
         DefaultsOnce.Inject(system, PaxosSettings.Defaults());
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);

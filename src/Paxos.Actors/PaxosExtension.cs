@@ -59,7 +59,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         System = system;
         Logger = Logging.GetLogger(system, typeof(PaxosExtension));
         Ports = PortCounts.Of(system);
-        SettingWarnings.Log(system, SettingCheck.Run(system));
+        SettingWarnings.Log(system, PaxosSetup.CheckSettings(system));
         ListenGuard.ThrowIfRefused(system);
         DefaultsOnce.Inject(system, DefaultConfig());
         Settings = NodeSetup.ReadSettings(system);

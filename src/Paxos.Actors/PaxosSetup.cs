@@ -68,6 +68,10 @@ public sealed class PaxosSetup : Setup
 
     internal PaxosSetup WithRulesCap(ulong rules) => new(this) { RulesCap = rules };
 
+    /// <inheritdoc cref="Settings.SettingCheck.Run"/>
+    internal static IReadOnlyList<string> CheckSettings(Akka.Actor.ActorSystem system) =>
+        Settings.SettingCheck.Run(system.Settings.Config, system.Settings.Setup.Get<PaxosSetup>().GetOrElse(Empty).ZooKeeperDefaults);
+
     internal PaxosSetup WithZooKeeperDefaults(Akka.Configuration.Config defaults) => new(this) { ZooKeeperDefaults = defaults };
 
     public PaxosSetup WithTransport(ITransport transport) => new(this) { Transport = transport };

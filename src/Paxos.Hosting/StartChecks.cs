@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Hosting;
-using Paxos.Actors.Settings;
+using Paxos.Actors;
 
 namespace Paxos.Hosting;
 
@@ -17,7 +17,7 @@ internal sealed class StartChecks(Action<ActorSystem> all) : Setup, IExtension
     public static AkkaConfigurationBuilder Add(AkkaConfigurationBuilder builder, Action<ActorSystem> check)
     {
         // Akka.NET never finishes reading a section that has a misread substitution, so that mistake must be found first.
-        check = (system => SettingCheck.Run(system)) + check;
+        check = (system => PaxosSetup.CheckSettings(system)) + check;
         var earlier = builder.Setups.OfType<StartChecks>().SingleOrDefault();
         builder.Setups.RemoveWhere(setup => setup == earlier);
         return builder.AddSetup(new StartChecks(earlier?.All + check)).WithGuard(check).WithExtension<Provider>();

@@ -117,7 +117,7 @@ internal sealed class ClientSettings
     /// <exception cref="PaxosConfigurationException">A setting is wrong.</exception>
     public static void Check(ActorSystem system)
     {
-        SettingCheck.Run(system);
+        SettingCheck.Run(system.Settings.Config);
         var config = system.Settings.Config.WithFallback(PaxosSettings.Defaults());
         _ = new ClientSettings(system, config.GetConfig(Path), config.GetConfig("paxos"));
     }

@@ -3,7 +3,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Leases;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Actors.Offline;
+namespace Paxos.Actors;
 
 /// <summary>Checks that no lock of an old cluster outlasts the default grace period of the new one.</summary>
 /// <remarks>In the lost history, an owner may have got or renewed its lock at the very end, and relies on a whole timeout.</remarks>

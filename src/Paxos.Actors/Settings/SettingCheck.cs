@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Paxos.Actors.Exceptions;
@@ -25,10 +24,6 @@ internal sealed class SettingCheck
     private SettingCheck()
     {
     }
-
-    /// <inheritdoc cref="Run(Config, Config?)"/>
-    public static IReadOnlyList<string> Run(ActorSystem system) =>
-        Run(system.Settings.Config, system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty).ZooKeeperDefaults);
 
     /// <summary>Checks the settings of a node, a client and the lease. Returns warnings for those that may be right.</summary>
     /// <param name="zooKeeper">The defaults of the ZooKeeper server. Null: its section is not checked.</param>
