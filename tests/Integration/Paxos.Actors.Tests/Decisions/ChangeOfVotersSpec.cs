@@ -106,6 +106,30 @@ public sealed class ChangeOfVotersSpec
     });
 
     [Fact]
+    public Task A_new_voter_votes_only_when_its_store_has_the_chosen_values() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await FourAsync();
+        var lost = cluster.Network.Lose<Rows>(to: "d");
+        var unheard = cluster.Network.Lose<Chosen>(to: "d");
+        var names = await DecideWithoutBAsync(cluster);
+        await cluster.StoresHaveAsync(names.Count, "a", "b");
+        await cluster.CrashAsync("c");
+        var opened = Opened(cluster, "d");
+        var copies = cluster.Network.Watch<Copies>(to: "d");
+        var heartbeats = cluster.Network.Watch<Heartbeat>(from: "d");
+        Change(cluster, "a", "b", "d");
+        await copies.FiredAsync(2);
+        await lost.FiredAsync();
+        await heartbeats.FiredAsync(heartbeats.Fired + 10);
+        Assert.Equal(0, opened.Fired);
+        lost.Stop();
+        unheard.Stop();
+        await opened.FiredAsync();
+        await cluster.CrashAsync("a");
+        Assert.Equal(names[7], await cluster["d"].ReadDecisionAsync(names[7]));
+    });
+
+    [Fact]
     public Task A_node_that_sealed_does_not_vote_again_after_a_restart() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await FourAsync();
