@@ -60,8 +60,8 @@ internal sealed class FirstChoice(ClientSettings settings, KnownMembers members)
         return rivals is [var only] && members.All.Except(answered).All(contact => now - beganAt >= PatienceWith(contact)) ? only : null;
     }
 
-    // An election does not end a conflict, and neither does the time in which nobody answers. A restore takes over the claim of the
-    // cluster that it has replaced.
+    // A leader counts for SilentAfter, measured to the newest answer, so that an election or an outage does not hide a rival cluster. The
+    // leader of a replaced cluster counts for its restore.
     private bool HasLeader(Lineage lineage) => ledAt.Any(led =>
         (led.Key == lineage || lineage.Succeeds(led.Key)) && Candidates.Max(pong => pong.HeardAt) - led.Value <= settings.SilentAfter);
 

@@ -13,6 +13,7 @@ namespace Paxos.Actors.Clients;
 /// </remarks>
 internal sealed class SessionKeyCheck(UserDirectory users, TimeProvider time)
 {
+    // The writes of one interval share a read of the users.
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();

@@ -79,5 +79,5 @@ internal sealed class FoundingOrders(NodeContext node, Formation formation, Rece
 
     private static bool IsOnLoopback(string address) =>
         address.Split('@')[^1] is var place && place.LastIndexOf(':') is > 0 and var colon
-        && OpenPort.IsLocal(place[..colon].ToLowerInvariant());
+        && OpenPort.IsLocal(place[..colon]);
 }

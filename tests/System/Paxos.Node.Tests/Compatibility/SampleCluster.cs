@@ -27,7 +27,7 @@ internal sealed class SampleCluster(IReadOnlyList<ISampleData> kinds)
     /// <summary>A decision that only b has accepted. A later proposal may get either value.</summary>
     public const string Minority = "minority";
 
-    /// <summary>A register whose write a and b have in their logs. So it is chosen, but nobody has learned that.</summary>
+    /// <summary>The nodes a and b have accepted the write of this register. So the write is chosen, but no node has learned it.</summary>
     public const string UnlearnedRegister = "unlearned-register";
 
     private const string Other = "other";
