@@ -120,7 +120,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             logger.Info("Group {0} goes on from the snapshot of slot {1}.", log.Group.Group, slot);
         if (InForce is { } inForce)
             Context.Parent.Tell(Applied(inForce.Configuration, inForce.Slot));
-        watches.Tell(new WatchesBegin(replica.Index));
+        watches.Tell(new WatchesBegin(replica.Index, replica.Index, []));
         CarryOut(isRestored: slot > 0);
     }
 
@@ -288,7 +288,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         if (notified.Count > 0)
             watches.Tell(new Changes(notified.ToArray()));
         else if (isRestored)
-            watches.Tell(new WatchesBegin(replica.Index));
+            watches.Tell(new WatchesBegin(replica.Index, replica.Index, []));
         pace.OnSent(client, watches);
         var applied = learner.AppliedThrough;
         for (var next = Math.Max(log.Board.Applied, applied - Math.Min(applied, MaxTimed)) + 1; next <= applied; next++)
@@ -334,7 +334,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             // Clients of another cluster may have seen some of these numbers, so their watches must begin again.
             case NumbersSkipped m:
                 notified.Clear();
-                watches.Tell(new WatchesBegin(m.Index));
+                watches.Tell(new WatchesBegin(m.Index, m.Index, []));
                 break;
             case Reconfigured m:
                 Context.Parent.Tell(Applied(m.Configuration, m.Slot));

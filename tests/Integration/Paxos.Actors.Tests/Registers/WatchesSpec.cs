@@ -27,10 +27,10 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
     [Trait("Tier", "ci")]
     public void Who_begins_while_the_learner_comes_again_to_where_it_was_misses_nothing()
     {
-        watches.Tell(new WatchesBegin(0));
+        watches.Tell(new WatchesBegin(0, 0, []));
         watches.Tell(new Changes([Put(1, "on"), Put(2, "off")]));
         // The learner restarts from a snapshot of revision 1.
-        watches.Tell(new WatchesBegin(1));
+        watches.Tell(new WatchesBegin(1, 1, []));
         var watcher = Begin();
         watches.Tell(new AddWatcher(watcher, 1, () => watcher.Reset(1, [new RegisterRow("lamp", 1, Value.FromUtf8("on"))])));
         watches.Tell(new Changes([Put(2, "off")]));
@@ -45,9 +45,9 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
     [Trait("Tier", "ci")]
     public void Who_begins_while_the_learner_is_down_is_asked_for_when_it_is_back()
     {
-        watches.Tell(new WatchesBegin(0));
+        watches.Tell(new WatchesBegin(0, 0, []));
         var watcher = Begin();
-        watches.Tell(new WatchesBegin(5));
+        watches.Tell(new WatchesBegin(5, 5, []));
         Assert.Same(watcher, supervisor.ExpectMsg<BeginWatch>().Watcher);
         watches.Tell(new AddWatcher(watcher, 5, () => watcher.Reset(5, [])));
         // A late answer of the previous learner.
@@ -91,7 +91,7 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
     public async Task A_watcher_gets_the_registers_first_and_then_every_change_since()
     {
         var registers = Registers(2_000);
-        watches.Tell(new WatchesBegin(2_000));
+        watches.Tell(new WatchesBegin(2_000, 2_000, []));
         var watcher = new RegisterWatcher("", isPrefix: true, after: null, buffer: 10);
         watches.Tell(new Watch(watcher));
         supervisor.ExpectMsg<BeginWatch>();
@@ -100,7 +100,7 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
         watches.Tell(new Changes([.. Enumerable.Range(2_001, 2_000).Select(index => Put((ulong)index, "on"))]));
         AwaitCondition(() => watcher.Events.Count == 2_001);
         // A learner that restarts reports the last change twice.
-        watches.Tell(new WatchesBegin(3_999));
+        watches.Tell(new WatchesBegin(3_999, 3_999, []));
         watches.Tell(new Changes([Put(4_000, "on")]));
         watches.Tell(new Changes([Put(4_001, "off")]));
 

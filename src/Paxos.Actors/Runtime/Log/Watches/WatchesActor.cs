@@ -16,7 +16,8 @@ internal sealed record AddWatcher(Watcher Watcher, ulong Index, Action Begin) : 
 internal sealed record Changes(IReadOnlyList<Notified> Items) : INoSerializationVerificationNeeded;
 
 /// <summary>The learner starts after this index, and sends no notifications for earlier commands.</summary>
-internal sealed record WatchesBegin(ulong Index) : INoSerializationVerificationNeeded;
+/// <param name="Items">All notifications after <paramref name="WholeAfter"/>, up to the index. They come from a snapshot.</param>
+internal sealed record WatchesBegin(ulong Index, ulong WholeAfter, IReadOnlyList<Notified> Items) : INoSerializationVerificationNeeded;
 
 internal sealed record AskProgress : INoSerializationVerificationNeeded
 {
