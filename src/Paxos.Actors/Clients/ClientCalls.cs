@@ -4,9 +4,11 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Registers;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Registers;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -23,6 +25,7 @@ internal sealed class ClientCalls
 
     private readonly IActorRef actor;
     private readonly KnownCluster cluster;
+    private readonly string clusterName;
     private readonly CancellationToken ended;
 
     /// <param name="clock">The clock for sessions and leases. Null: the platform's.</param>
@@ -30,6 +33,7 @@ internal sealed class ClientCalls
     {
         Patience = settings.OperationTimeout * 2;
         cluster = new KnownCluster();
+        clusterName = settings.Cluster;
         actor = system.ActorOf(PaxosClientActor.Props(settings, cluster), ActorName);
         var ending = new CancellationTokenSource();
         ended = ending.Token;
@@ -48,6 +52,24 @@ internal sealed class ClientCalls
 
     /// <summary>What the app still needs to be ready, or null.</summary>
     public string? Missing => OwnNode?.Missing() ?? cluster.Missing;
+
+    /// <inheritdoc cref="KnownCluster.Lineage"/>
+    public Lineage? Lineage => cluster.Lineage;
+
+    /// <inheritdoc cref="IMachineCalls.Source"/>
+    public WatchSource? SourceOf(string machine) => Lineage is { } lineage ? WatchSource.OfMachine(clusterName, lineage, machine) : null;
+
+    /// <inheritdoc cref="IRegisterCalls.SourceOf"/>
+    public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix)
+    {
+        if (Lineage is not { } lineage)
+            return null;
+        var layout = KeyLayout.Parse(cluster.KeyLayout) is { Groups: > 0 } known ? known : default(KeyLayout?);
+        var group = (isPrefix ? layout?.GroupOfPrefix(keyOrPrefix) : layout?.GroupOf(keyOrPrefix)) is { } index
+            ? RegisterGroups.NameOf(index).ToString()
+            : null;
+        return WatchSource.OfRegisters(clusterName, lineage, group, keyOrPrefix, isPrefix);
+    }
 
     /// <inheritdoc cref="IPaxos.ReadyAsync"/>
     public async Task ReadyAsync(CancellationToken ct)

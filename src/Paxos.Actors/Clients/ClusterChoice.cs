@@ -31,6 +31,8 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
             warn(whyIgnored);
         else
             first?.Add(pong);
+        if (whyIgnored is null && first is null && pong.Content.Standing.KeyLayout is not "" and var layout)
+            cluster.KeyLayout = layout;
         return whyIgnored is null && first is null;
     }
 
@@ -47,6 +49,8 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
             return [];
         }
         var candidates = first.Candidates;
+        // A watch that sees the lineage must see the layout too.
+        cluster.KeyLayout = candidates.Where(pong => pong.Lineage == lineage).Max(pong => pong.Content.Standing.KeyLayout) ?? "";
         (first, cluster.Lineage) = (null, lineage);
         return [.. candidates.Where(Admits)];
     }

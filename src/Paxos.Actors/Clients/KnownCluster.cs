@@ -10,9 +10,14 @@ internal sealed class KnownCluster
 {
     public const string NoMember = "No member of the cluster answers. Check paxos.client.contacts.";
 
+    private object? lineage;
+
     /// <summary>Why calls are not served now, or null. Any thread may read it.</summary>
     public string? Missing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = NoMember;
 
-    /// <summary>Null: the client has not chosen a cluster yet.</summary>
-    public Lineage? Lineage { get; set; }
+    /// <summary>Null: the client has not chosen a cluster yet. Any thread may read it.</summary>
+    public Lineage? Lineage { get => (Lineage?)Volatile.Read(ref lineage); set => Volatile.Write(ref lineage, value); }
+
+    /// <summary>The text of the cluster's key layout. Empty: no member has named it. Any thread may read it.</summary>
+    public string KeyLayout { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = "";
 }

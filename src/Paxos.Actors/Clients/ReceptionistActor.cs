@@ -143,6 +143,7 @@ internal sealed class ReceptionistActor(
                 AskedAtMs = asked.AskedAtMs,
                 Services = { services.ToDictionary(service => service, service => Fitness.Of(service, hearsQuorum)) },
                 Members = { MemberAddresses(log) },
+                KeyLayout = node.Settings.KeyLayout.ToString(),
             },
         }));
     }
@@ -262,7 +263,7 @@ internal sealed class ReceptionistActor(
             case Proto.Call.CallOneofCase.Watch:
                 CallerCheck.Demand(user, Access.Read, call.Watch.Key, call.Watch.IsPrefix);
                 watches.Continue(call, call.Watch, box, user, after => ((ReplicatedRegisters)store)
-                    .WatchAsync(call.Watch.Key, call.Watch.IsPrefix, after, ModeOf(call.Watch), CancellationToken.None)
+                    .StreamAsync(call.Watch.Key, call.Watch.IsPrefix, after, ModeOf(call.Watch), CancellationToken.None)
                     .ConvertAsync(WatchFormat.ToProto));
                 break;
             case Proto.Call.CallOneofCase.MachineCommand:

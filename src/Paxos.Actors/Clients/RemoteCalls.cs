@@ -11,8 +11,6 @@ namespace Paxos.Actors.Clients;
 /// <summary>Calls for the registers of a cluster of which the app is not a member.</summary>
 internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 {
-    private readonly RemoteWatches watches = new(client);
-
     public SessionContext Context => client.Sessions;
 
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
@@ -34,15 +32,17 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
-        watches.WatchAsync(next => new Proto.Call { Watch = next }, keyOrPrefix, isPrefix, after, mode, ct)
-            .ConvertAsync(WatchFormat.ToRegisterEvent, ct);
+        new RemoteWatch<RegisterEvent>(client, CallFor, WatchFormat.ToRegisterEvent, next => WatchStep.Of(next, isPrefix))
+            .RunAsync(keyOrPrefix, isPrefix, after, mode, ct);
+
+    public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix) => client.SourceOf(keyOrPrefix, isPrefix);
+
+    private static Proto.Call CallFor(Proto.WatchNext next) => new() { Watch = next };
 }
 
 /// <summary>Calls for a state machine of a cluster of which the app is not a member.</summary>
 internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineCalls
 {
-    private readonly RemoteWatches watches = new(client);
-
     public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var call = new Proto.Call { MachineCommand = ToProto(command) };
@@ -58,8 +58,10 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
 
     public IAsyncEnumerable<TopicEvent> WatchAsync(
         string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct, WatchMode mode = default) =>
-        watches.WatchAsync(CallFor, topicOrPrefix, isPrefix, after, mode, ct)
-            .ConvertAsync(WatchFormat.ToTopicEvent, ct);
+        new RemoteWatch<TopicEvent>(client, CallFor, WatchFormat.ToTopicEvent, WatchStep.Of)
+            .RunAsync(topicOrPrefix, isPrefix, after, mode, ct);
+
+    public WatchSource? Source => client.SourceOf(name);
 
     public SessionContext Sessions => client.Sessions;
 

@@ -24,7 +24,7 @@ internal static class WatchFormat
     public static Proto.WatchEvent ToProto(RegisterEvent @event) => new()
     {
         Kind = (uint)@event.Kind,
-        // WatchPosition needs the same number in all events of one revision.
+        // On the wire, all events of one revision have the same number.
         Revision = @event.HasMore ? @event.Version : @event.Revision,
         Key = @event.Key,
         HasValue = @event.Value is not null,
@@ -51,6 +51,7 @@ internal static class WatchFormat
         Revision = @event.Index,
         Key = @event.Topic,
         Value = UnsafeByteOperations.UnsafeWrap(@event.Notification.Bytes),
+        IsLast = @event.IsLast,
     };
 
     public static TopicEvent ToTopicEvent(Proto.WatchEvent @event) => new(
@@ -62,5 +63,8 @@ internal static class WatchFormat
         },
         @event.Revision,
         @event.Key,
-        new Value(@event.Value.Memory));
+        new Value(@event.Value.Memory))
+    {
+        IsLast = @event.IsLast,
+    };
 }

@@ -299,6 +299,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private void OpenLogs(Configuration genesis)
     {
         var membership = Admission.Membership!;
+        foreach (var log in logs.All)
+            log.Lineage = genesis.Lineage;
         groups.OpenAll(genesis, membership);
         var (first, supervisor) = Open[logs.Membership.Group];
         members.Tell(new LogOpened(first, supervisor));

@@ -74,13 +74,9 @@ public sealed class RecordedRegisters : IRegisterStore, IHasContext
         registers.RangeAsync(prefix, after, limit, consistency, ct);
 
     /// <inheritdoc/>
-    public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
-        registers.WatchAsync(keyOrPrefix, isPrefix, after, ct);
-
-    /// <inheritdoc/>
-    public IAsyncEnumerable<RegisterEvent> WatchLocalAsync(
-        string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
-        registers.WatchLocalAsync(keyOrPrefix, isPrefix, after, ct);
+    public IAsyncEnumerable<RegisterEvent> WatchAsync(
+        string keyOrPrefix, bool isPrefix, WatchPosition? after = null, WatchOptions options = default, CancellationToken ct = default) =>
+        registers.WatchAsync(keyOrPrefix, isPrefix, after, options, ct);
 
     /// <inheritdoc/>
     public Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default)

@@ -46,13 +46,9 @@ internal sealed class OrderDesk : ReceiveActor
     // A watch waits for its node, and begins with the current value.
     private async IAsyncEnumerable<ShopSettings> WatchAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        await foreach (var change in register.WatchWithUnreadableAsync(ct: ct))
-        {
-            if (change.Unreadable is { } problem)
-                log.Warning("The desk keeps its settings. {0}", problem.Message);
-            else
-                yield return change.Value?.Value ?? new ShopSettings(IsOpen: true);
-        }
+        var options = new WatchOptions { OnUnreadable = value => log.Warning("The desk keeps its settings. {0}", value.Cause.Message) };
+        await foreach (var change in register.WatchAsync(options: options, ct: ct))
+            yield return change.Value?.Value ?? new ShopSettings(IsOpen: true);
     }
 
     private async Task<ClaimResult> ClaimAsync(Claim claim, ShopSettings? known) =>

@@ -153,7 +153,8 @@ public sealed class CallContractSpec
         [
             node.BackupAsync(Stream.Null), node.Members.RemoveAsync(new("b")), node.Members.TransferLeadershipAsync(new("b")),
             node.Members.PauseHealingAsync(), node.Registers.ReadAsync("key", Consistency.Local),
-            FirstAsync(node.Registers.WatchLocalAsync("key", isPrefix: false)), app.Sum.QueryAsync((Sum sum) => sum.Total),
+            FirstAsync(node.Registers.WatchAsync("key", isPrefix: false, options: new() { Consistency = Consistency.Local })),
+            app.Sum.QueryAsync((Sum sum) => sum.Total),
         ];
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(1));
         Assert.All(calls, call => Assert.Equal(Refused, OutcomeOf(call)));

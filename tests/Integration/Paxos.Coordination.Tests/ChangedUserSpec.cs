@@ -36,7 +36,7 @@ public sealed class ChangedUserSpec
         [
             app.WaitForDecisionAsync("x"),
             NextTwoAsync(app.Registers.WatchAsync("x", isPrefix: true)),
-            NextTwoAsync(app.Registers.WatchLocalAsync("x", isPrefix: true)),
+            NextTwoAsync(app.Registers.WatchAsync("x", isPrefix: true, options: new() { Consistency = Consistency.Local })),
         ];
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         Assert.DoesNotContain(calls, call => call.IsCompleted);

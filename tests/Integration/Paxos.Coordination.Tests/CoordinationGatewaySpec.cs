@@ -200,7 +200,7 @@ public sealed class CoordinationGatewaySpec
     {
         var text = app.Cluster["b"].Register<string>(Name);
         var start = await text.WriteAsync("1");
-        app.Gateway.Tell(new Subscribe<int>(Name, app.Probe.Ref) { AutoResume = true, After = start.Version }, ActorRefs.Nobody);
+        app.Gateway.Tell(new Subscribe<int>(Name, app.Probe.Ref) { After = start.Version }, ActorRefs.Nobody);
         await text.WriteAsync("no number");
         await app.Probe.ExpectNoMsgAsync(Soon * 3);
 
@@ -215,7 +215,7 @@ public sealed class CoordinationGatewaySpec
     public Task On_a_node_that_has_failed_requests_and_subscriptions_end() => RunAsync("a", async app =>
     {
         var grant = await app.HoldAsync("election");
-        app.Gateway.Tell(new Subscribe<int>("key", app.Probe.Ref) { AutoResume = true }, ActorRefs.Nobody);
+        app.Gateway.Tell(new Subscribe<int>("key", app.Probe.Ref), ActorRefs.Nobody);
 
         File.Delete(Path.Combine(app.Cluster.DirectoryOf("a"), "identity"));
 

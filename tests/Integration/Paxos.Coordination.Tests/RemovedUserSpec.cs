@@ -33,7 +33,7 @@ public sealed class RemovedUserSpec
         [
             app.WaitForDecisionAsync("x"),
             SecondAsync(app.Register<string>("x").WatchAsync()),
-            SecondAsync(app.Register<string>("x").WatchLocalAsync()),
+            SecondAsync(app.Register<string>("x").WatchAsync(options: new() { Consistency = Consistency.Local })),
             SecondAsync(app.StateMachine<string, string>("bell").WatchAsync("x")),
             SecondAsync(app.Election("x").ObserveAsync()),
             // With fewer permissions, a place in a queue ends only at its next renewal.

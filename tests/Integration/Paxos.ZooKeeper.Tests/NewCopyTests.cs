@@ -197,7 +197,8 @@ public sealed class NewCopyTests
         public Task<ReadOnlyMemory<byte>> QueryAsync(ReadOnlyMemory<byte> question, Consistency consistency, CancellationToken ct) =>
             throw new NotSupportedException();
 
-        public IAsyncEnumerable<MachineEvent<ReadOnlyMemory<byte>>> WatchAsync(string topic, bool isPrefix, ulong? after, CancellationToken ct) =>
+        public IAsyncEnumerable<MachineEvent<ReadOnlyMemory<byte>>> WatchAsync(
+            string topic, bool isPrefix, WatchPosition? after, WatchOptions options, CancellationToken ct) =>
             throw new NotSupportedException();
 
         public Task<IMachineSession<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> OpenSessionAsync(TimeSpan timeout, CancellationToken ct) =>

@@ -39,23 +39,17 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 /// <see cref="RequestFailed"/> tells it that the subscription has ended.
 /// </summary>
 /// <remarks>
-/// A subscription replaces an earlier one of its subscriber that differs at most in <c>After</c>, the codec, <c>WithUnreadable</c> and
-/// <see cref="AutoResume"/>. So an actor may subscribe in <c>PreStart</c>, which runs again after each restart. If it keeps subscribing
+/// A subscription replaces an earlier one of its subscriber that differs at most in <c>After</c>, the codec and
+/// <c>OnUnreadable</c>. So an actor may subscribe in <c>PreStart</c>, which runs again after each restart. If it keeps subscribing
 /// within 250 ms of the first event, without an <see cref="Unsubscribe"/> in between, it probably fails at that event. The event then comes
 /// with growing pauses.
 /// </remarks>
 public abstract record GatewaySubscription(IActorRef Subscriber, object? Request) : GatewayRequest(Request)
 {
-    /// <summary>
-    /// If true, the gateway opens a failed watch again, and the subscriber may get a reset. The subscription still ends if the request is
-    /// invalid, a permission is missing, or the node or the gateway has stopped.
-    /// </summary>
-    public bool AutoResume { get; init; }
-
     internal abstract (string? Machine, string Key) Target { get; }
 
     /// <summary>The subscription without the options that may differ if the subscriber asks for the same events again.</summary>
-    internal virtual GatewaySubscription Identity => FromReset() with { AutoResume = false };
+    internal virtual GatewaySubscription Identity => FromReset();
 
     /// <summary>Returns the same subscription, but one that begins with a reset.</summary>
     internal virtual GatewaySubscription FromReset() => this;

@@ -45,22 +45,25 @@ public sealed record Subscribe<TCommand, TResult>(string Machine, string Key, IA
     /// <summary>True: <see cref="Key"/> is a prefix.</summary>
     public bool IsPrefix { get; init; }
 
-    /// <summary>The events begin after this index. Null: they begin with a reset.</summary>
-    public ulong? After { get; init; }
+    /// <summary>The events begin after this position. Null: they begin with a reset.</summary>
+    public WatchPosition? After { get; init; }
 
     /// <summary>How fresh a reset is. <see cref="Consistency.Local"/> needs no quorum.</summary>
     public Consistency Consistency { get; init; }
 
+    /// <inheritdoc cref="WatchOptions.OnUnreadable"/>
+    public Action<UnreadableValue>? OnUnreadable { get; init; }
+
     internal override (string? Machine, string Key) Target => (Machine, Key);
+
+    internal override GatewaySubscription Identity => this with { After = null, OnUnreadable = null };
 
     internal override GatewaySubscription FromReset() => this with { After = null };
 
     internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
     {
         var machine = paxos.StateMachine<TCommand, TResult>(Machine);
-        var events = Consistency == Consistency.Local
-            ? machine.WatchLocalAsync(Key, IsPrefix, After, ct)
-            : machine.WatchAsync(Key, IsPrefix, After, ct);
+        var events = machine.WatchAsync(Key, IsPrefix, After, new() { Consistency = Consistency, OnUnreadable = OnUnreadable }, ct);
         await foreach (var @event in events.ConfigureAwait(false))
             yield return new MachineChanged<TResult>(Machine, @event);
     }
@@ -68,4 +71,8 @@ public sealed record Subscribe<TCommand, TResult>(string Machine, string Key, IA
 
 public sealed record MachineResult<TResult>(string Machine, TResult Result) : GatewayReply;
 
-public sealed record MachineChanged<TResult>(string Machine, MachineEvent<TResult> Event) : GatewayReply;
+public sealed record MachineChanged<TResult>(string Machine, MachineEvent<TResult> Event) : GatewayReply
+{
+    /// <inheritdoc cref="Change{T}.Position"/>
+    public WatchPosition Position => Event.Position;
+}

@@ -86,16 +86,14 @@ public sealed record Transact(RegisterTransaction Transaction, object? Request =
         new Transacted(await RegistersOf(paxos, options).TransactAsync(Transaction, IdempotencyKey).ConfigureAwait(false));
 }
 
-/// <summary>
-/// Subscribes to <see cref="Changed{T}"/>. Without <see cref="WithUnreadable"/>, a value that the codec refuses is a failure of the watch.
-/// </summary>
+/// <summary>Subscribes to <see cref="Changed{T}"/>.</summary>
 public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Request = null) : GatewaySubscription(Subscriber, Request)
 {
     /// <summary>True: <see cref="Key"/> is a prefix.</summary>
     public bool IsPrefix { get; init; }
 
-    /// <summary>The events begin after this revision. Null: they begin with a reset.</summary>
-    public ulong? After { get; init; }
+    /// <summary>The events begin after this position. Null: they begin with a reset.</summary>
+    public WatchPosition? After { get; init; }
 
     /// <inheritdoc cref="Get{T}.Codec"/>
     public ICodec<T>? Codec { get; init; }
@@ -103,24 +101,26 @@ public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Requ
     /// <summary>How fresh a reset is. <see cref="Consistency.Local"/> needs no quorum.</summary>
     public Consistency Consistency { get; init; }
 
-    /// <summary>True: a value that the codec refuses is a change with <see cref="Change{T}.Unreadable"/>, and the watch goes on.</summary>
-    public bool WithUnreadable { get; init; }
+    /// <inheritdoc cref="WatchOptions.OnUnreadable"/>
+    public Action<UnreadableValue>? OnUnreadable { get; init; }
 
     internal override (string? Machine, string Key) Target => (null, Key);
 
-    internal override GatewaySubscription Identity => this with { After = null, Codec = null, AutoResume = false, WithUnreadable = false };
+    internal override GatewaySubscription Identity => this with { After = null, Codec = null, OnUnreadable = null };
 
     internal override GatewaySubscription FromReset() => this with { After = null };
 
     internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
     {
         var decoder = new RegisterDecoder<T>(paxos.Registers, Codec);
-        var batches = paxos.Registers.BatchesAsync(Key, IsPrefix, After, Consistency, ct);
-        await foreach (var (revision, isReset, events) in batches.ConfigureAwait(false))
+        var batches = paxos.Registers.WatchBatchesAsync(Key, IsPrefix, After, new() { Consistency = Consistency }, ct);
+        await foreach (var batch in batches.ConfigureAwait(false))
         {
-            IReadOnlyList<Change<T>> changes = [.. events.Select(each => decoder.ChangeOf(each, revision, isReset, WithUnreadable))];
+            var (revision, isReset, events) = batch;
+            IReadOnlyList<Change<T>> changes =
+                [.. events.Select(each => decoder.ChangeOf(each, revision, isReset, OnUnreadable)).OfType<Change<T>>()];
             if (isReset || changes.Count > 0)
-                yield return new Changed<T>(Key, revision, isReset, changes);
+                yield return new Changed<T>(Key, revision, isReset, changes) { Position = batch.Position };
         }
     }
 }
@@ -142,4 +142,10 @@ public sealed record Transacted(RegisterTransactionResult Result) : GatewayReply
 /// <summary>All changes of the subscribed keys at one revision.</summary>
 /// <param name="Key">The key or the prefix of the subscription.</param>
 /// <param name="IsReset">True: the changes are all subscribed keys that exist, and replace what the subscriber has.</param>
-public sealed record Changed<T>(string Key, ulong Revision, bool IsReset, IReadOnlyList<Change<T>> Changes) : GatewayReply;
+public sealed record Changed<T>(string Key, ulong Revision, bool IsReset, IReadOnlyList<Change<T>> Changes) : GatewayReply
+{
+    private readonly Uncompared<WatchPosition?> position;
+
+    /// <inheritdoc cref="Change{T}.Position"/>
+    public WatchPosition Position { get => position.Value ?? Revision; init => position = new(value); }
+}

@@ -62,7 +62,7 @@ internal sealed class Subscription(GatewaySubscription first, GatewayContext gat
                 }
                 throw new NotAppliedException(NotAppliedReason.NoQuorum, "The watch has ended.");
             }
-            catch (Exception e) when (asked.AutoResume && (e is FormatException || Outages.MayPass(gateway.Paxos, e)))
+            catch (Exception e) when (e is FormatException || Outages.MayPass(gateway.Paxos, e))
             {
                 if (!isFailing)
                     Outages.Warn(gateway.Log, $"The watch of '{asked.Target.Key}' failed, and is opened again. {e.Message}");

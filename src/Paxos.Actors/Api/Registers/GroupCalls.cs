@@ -29,6 +29,10 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
     public Task<IReadOnlyList<ulong>> FindSessionsAsync(string user, Func<string, bool> matches, CancellationToken ct) =>
         calls.AskAsync(machine => ((RegisterMachine)machine).FindSessions(user, matches), isLocal: false, ct);
 
+    public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix) => group.Lineage is { } lineage
+        ? WatchSource.OfRegisters(settings.Cluster, lineage, group.Group.ToString(), keyOrPrefix, isPrefix)
+        : null;
+
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
         calls.WatchAsync(

@@ -64,26 +64,11 @@ public interface IRegister<T>
 
     /// <summary>
     /// Returns the changes in their order. It waits for its node and for a quorum, so that each reset is as fresh as
-    /// <see cref="ReadAsync"/>.
+    /// <see cref="ReadAsync"/>. It skips a value that the codec refuses (<see cref="WatchOptions.OnUnreadable"/>).
     /// </summary>
-    /// <param name="from">
-    /// The watch begins after this version, like <c>after</c> of <see cref="IRegisterStore.WatchAsync"/>. Null: it begins with the current
-    /// value.
-    /// </param>
-    /// <exception cref="FormatException">The codec cannot read a value. <see cref="WatchWithUnreadableAsync"/> goes on instead.</exception>
-    IAsyncEnumerable<Change<T>> WatchAsync(ulong? from = null, CancellationToken ct = default);
-
-    /// <summary>Like <see cref="WatchAsync"/>, but a reset has the node's own copy. That needs no quorum, and may be very old.</summary>
-    IAsyncEnumerable<Change<T>> WatchLocalAsync(ulong? from = null, CancellationToken ct = default) => WatchAsync(from, ct);
-
-    /// <summary>
-    /// Like <see cref="WatchAsync"/>, but reports a value that the codec refuses in <see cref="Change{T}.Unreadable"/>, and goes on.
-    /// </summary>
-    /// <remarks>A decorator must forward this method, because the default implementation throws at such a value.</remarks>
-    /// <param name="consistency"><see cref="Consistency.Local"/>: like <see cref="WatchLocalAsync"/>.</param>
-    IAsyncEnumerable<Change<T>> WatchWithUnreadableAsync(
-        ulong? from = null, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
-        consistency == Consistency.Local ? WatchLocalAsync(from, ct) : WatchAsync(from, ct);
+    /// <param name="after">The position of a change, or a version. Null: the watch begins with the current value.</param>
+    /// <exception cref="NotAppliedException">Waiting cannot help: a permission is missing, or the node has ended.</exception>
+    IAsyncEnumerable<Change<T>> WatchAsync(WatchPosition? after = null, WatchOptions options = default, CancellationToken ct = default);
 
     /// <summary>
     /// Writes the value with a condition, a time to live, an idempotency key, a session or a fencing token. Without any of them, use

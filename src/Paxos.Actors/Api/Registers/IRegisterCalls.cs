@@ -19,6 +19,9 @@ internal interface IRegisterCalls : IRevocable
     Task<IReadOnlyList<ulong>> FindSessionsAsync(string user, Func<string, bool> matches, CancellationToken ct) =>
         throw new NotSupportedException();
 
+    /// <summary>Returns the log that a watch of the key or prefix follows. Null: this process has not met its cluster yet.</summary>
+    WatchSource? SourceOf(string keyOrPrefix, bool isPrefix);
+
     /// <summary>The caller has already checked the key or prefix.</summary>
     IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct);
 }

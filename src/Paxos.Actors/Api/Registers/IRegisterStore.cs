@@ -82,18 +82,27 @@ public enum RegisterEventKind
 }
 
 /// <param name="Revision">
-/// A new watch after this revision gets all later events. A reset of a prefix has one event per key, all with the same revision, and ends
-/// with a Progress event. Until that event arrives, do not begin a new watch after the reset's revision, because it would miss keys. Keys
-/// that were not in the reset are gone.
+/// A reset of a prefix has one event per key, all with the same revision, and ends with a Progress event. Keys that were not in the reset
+/// are gone. To resume a watch, store <see cref="Position"/>, because a revision cannot point into a reset or a transaction.
 /// </param>
 /// <param name="Value">The value of a Put, or of a Reset if the key exists. Otherwise null.</param>
 public sealed record RegisterEvent(RegisterEventKind Kind, ulong Revision, string Key, ReadOnlyMemory<byte>? Value, ulong Version)
 {
+    private readonly Uncompared<(WatchPosition? Position, bool StartsReset)> place;
+
     /// <summary>
     /// True if more puts or deletes with this <see cref="Version"/> follow, because a transaction, a prefix delete or the end of a session has changed
     /// several watched keys. <see cref="Revision"/> is then one less, so a new watch after it gets all of these changes again.
     /// </summary>
     public bool HasMore { get; init; }
+
+    /// <inheritdoc cref="Change{T}.Position"/>
+    public WatchPosition Position { get => place.Value.Position ?? Revision; init => place = new((value, StartsReset)); }
+
+    /// <summary>
+    /// True for the first event of a reset. If an earlier reset or transaction is unfinished, this reset replaces it. Equality ignores it.
+    /// </summary>
+    public bool StartsReset { get => place.Value.StartsReset; init => place = new((place.Value.Position, value)); }
 }
 
 /// <summary>
@@ -153,14 +162,10 @@ public interface IRegisterStore
     /// Watches one key, or all keys with a prefix, in the order of the changes. Each Reset is as fresh as a linearizable read. The watch
     /// waits while the node starts, or while a Reset lacks a quorum.
     /// </summary>
-    /// <param name="after">The watch begins after this revision. Null: it begins with a Reset to the current state.</param>
+    /// <param name="after">The position of an event, or a revision. Null: the watch begins with a Reset to the current state.</param>
     /// <exception cref="NotAppliedException">Waiting cannot help: a permission is missing, or the node has ended.</exception>
-    IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default);
-
-    /// <summary>Like <see cref="WatchAsync"/>, but a Reset has the node's own copy. That needs no quorum, and may be very old.</summary>
-    IAsyncEnumerable<RegisterEvent> WatchLocalAsync(
-        string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
-        WatchAsync(keyOrPrefix, isPrefix, after, ct);
+    IAsyncEnumerable<RegisterEvent> WatchAsync(
+        string keyOrPrefix, bool isPrefix, WatchPosition? after = null, WatchOptions options = default, CancellationToken ct = default);
 
     /// <summary>Writes a register. Unlike <see cref="WriteAsync"/>, it also takes a session and a fencing token.</summary>
     Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default);

@@ -46,10 +46,15 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
         return [.. found.SelectMany(ids => ids).Distinct()];
     }
 
+    public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix) => Watched(keyOrPrefix, isPrefix).SourceOf(keyOrPrefix, isPrefix);
+
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
+        Watched(keyOrPrefix, isPrefix).WatchAsync(keyOrPrefix, isPrefix, after, mode, ct);
+
+    private IRegisterCalls Watched(string keyOrPrefix, bool isPrefix) =>
         (isPrefix ? layout.GroupOfPrefix(keyOrPrefix) : layout.GroupOf(keyOrPrefix)) is { } only
-            ? groups[only].WatchAsync(keyOrPrefix, isPrefix, after, mode, ct)
+            ? groups[only]
             : throw new ArgumentException(
                 $"Keys are spread over {groups.Count} groups (paxos.registers.groups), and changes have no common order across groups, so this prefix "
                 + $"can't be watched. Watch single keys, or a prefix within one group. {layout.Advice}");

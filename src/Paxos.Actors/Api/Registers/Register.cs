@@ -31,28 +31,19 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? c
     public async Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct = default) =>
         (await store.RemoveAsync(key, options, ct).ConfigureAwait(false)).Happened;
 
-    public IAsyncEnumerable<Change<T>> WatchAsync(ulong? from = null, CancellationToken ct = default) =>
-        WatchAsync(from, Consistency.Linearizable, withUnreadable: false, ct);
-
-    public IAsyncEnumerable<Change<T>> WatchLocalAsync(ulong? from = null, CancellationToken ct = default) =>
-        WatchAsync(from, Consistency.Local, withUnreadable: false, ct);
-
-    public IAsyncEnumerable<Change<T>> WatchWithUnreadableAsync(
-        ulong? from = null, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
-        WatchAsync(from, consistency, withUnreadable: true, ct);
+    public async IAsyncEnumerable<Change<T>> WatchAsync(
+        WatchPosition? after = null, WatchOptions options = default, [EnumeratorCancellation] CancellationToken ct = default)
+    {
+        await foreach (var @event in store.WatchAsync(key, isPrefix: false, after, options, ct).ConfigureAwait(false))
+        {
+            if (@event.Kind == RegisterEventKind.Progress)
+                continue;
+            if (decoder.ChangeOf(@event, @event.Revision, @event.Kind == RegisterEventKind.Reset, options.OnUnreadable) is { } change)
+                yield return change;
+        }
+    }
 
     public T DecodeForUpdate(RegisterItem item) => decoder.Decode(key, item.Version, item.Value).Value;
 
     public ReadOnlyMemory<byte> Encode(T value) => ValueWarnings.Watch(store, decoder.Codec).Encode(value);
-
-    private async IAsyncEnumerable<Change<T>> WatchAsync(
-        ulong? from, Consistency consistency, bool withUnreadable, [EnumeratorCancellation] CancellationToken ct)
-    {
-        await foreach (var @event in store.EventsAsync(key, isPrefix: false, from, consistency, ct).ConfigureAwait(false))
-        {
-            if (@event.Kind == RegisterEventKind.Progress)
-                continue;
-            yield return decoder.ChangeOf(@event, @event.Revision, @event.Kind == RegisterEventKind.Reset, withUnreadable);
-        }
-    }
 }

@@ -4,34 +4,31 @@ using Paxos.Protocol.Registers;
 namespace Paxos.Actors.Registers;
 
 /// <summary>All changes of the watched keys at one revision, or their whole state.</summary>
-/// <param name="Revision">A new watch after this revision gets all later batches.</param>
+/// <param name="Revision">The revision of the store after this batch.</param>
 /// <param name="IsReset">True: the events are all watched keys that exist, and replace what the caller has.</param>
 /// <param name="Events">Empty in a batch that is not a reset: nothing has changed up to this revision.</param>
-public sealed record RegisterBatch(ulong Revision, bool IsReset, IReadOnlyList<RegisterEvent> Events);
+public sealed record RegisterBatch(ulong Revision, bool IsReset, IReadOnlyList<RegisterEvent> Events)
+{
+    private readonly Uncompared<WatchPosition?> position;
+
+    /// <inheritdoc cref="Change{T}.Position"/>
+    public WatchPosition Position { get => position.Value ?? Revision; init => position = new(value); }
+}
 
 public static class RegisterBatches
 {
     /// <summary>Watches like <see cref="IRegisterStore.WatchAsync"/>, but returns only whole transactions and whole resets.</summary>
-    public static IAsyncEnumerable<RegisterBatch> WatchBatchesAsync(
-        this IRegisterStore store, string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
-        store.BatchesAsync(keyOrPrefix, isPrefix, after, Consistency.Linearizable, ct);
-
-    internal static IAsyncEnumerable<RegisterEvent> EventsAsync(
-        this IRegisterStore store, string keyOrPrefix, bool isPrefix, ulong? after, Consistency consistency, CancellationToken ct) =>
-        consistency == Consistency.Local
-            ? store.WatchLocalAsync(keyOrPrefix, isPrefix, after, ct)
-            : store.WatchAsync(keyOrPrefix, isPrefix, after, ct);
-
-    internal static async IAsyncEnumerable<RegisterBatch> BatchesAsync(
+    /// <remarks>After a position inside a transaction, the first batch has the rest of that transaction.</remarks>
+    public static async IAsyncEnumerable<RegisterBatch> WatchBatchesAsync(
         this IRegisterStore store,
         string keyOrPrefix,
         bool isPrefix,
-        ulong? after,
-        Consistency consistency,
-        [EnumeratorCancellation] CancellationToken ct)
+        WatchPosition? after = null,
+        WatchOptions options = default,
+        [EnumeratorCancellation] CancellationToken ct = default)
     {
         List<RegisterEvent> events = [];
-        await foreach (var next in store.EventsAsync(keyOrPrefix, isPrefix, after, consistency, ct).ConfigureAwait(false))
+        await foreach (var next in store.WatchAsync(keyOrPrefix, isPrefix, after, options, ct).ConfigureAwait(false))
         {
             if (next.Kind == RegisterEventKind.Reset && events is [.., var last] && !Continues(last, next))
                 events.Clear();
@@ -41,7 +38,7 @@ public static class RegisterBatches
                 continue;
             var isReset = events is [{ Kind: RegisterEventKind.Reset }, ..];
             events.RemoveAll(each => each is { Kind: RegisterEventKind.Reset, Value: null });
-            yield return new RegisterBatch(next.Revision, isReset, events);
+            yield return new RegisterBatch(next.Revision, isReset, events) { Position = next.Position };
             events = [];
         }
     }

@@ -31,17 +31,18 @@ internal sealed class RegisterDecoder<T>(IRegisterStore store, ICodec<T>? codec)
         }
     }
 
-    /// <param name="withUnreadable">False: an unreadable value throws.</param>
-    public Change<T> ChangeOf(RegisterEvent @event, ulong revision, bool isReset, bool withUnreadable)
+    /// <returns>Null: the value is unreadable.</returns>
+    public Change<T>? ChangeOf(RegisterEvent @event, ulong revision, bool isReset, Action<UnreadableValue>? onUnreadable)
     {
         try
         {
             var value = @event.Value is { } bytes ? Decode(@event.Key, @event.Version, bytes) : null;
-            return new Change<T>(@event.Key, value, revision, isReset);
+            return new Change<T>(@event.Key, value, revision, isReset) { Position = @event.Position };
         }
-        catch (Exception e) when (withUnreadable && e is not OutOfMemoryException)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            return new Change<T>(@event.Key, Value: null, revision, isReset) { Unreadable = e };
+            onUnreadable?.Invoke(new UnreadableValue(@event.Key, @event.Version, e));
+            return null;
         }
     }
 }

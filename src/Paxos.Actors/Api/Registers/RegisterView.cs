@@ -106,7 +106,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
             while (true)
             {
                 ulong? after = IsLoaded(Current) ? Current.Revision : null;
-                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, after, ct), decoder).ConfigureAwait(false);
+                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, after, ct: ct), decoder).ConfigureAwait(false);
                 // A refused watch fails at once, so this loop would spin without a pause.
                 await Task.Delay(PauseBeforeRetry, IHasContext.PlatformOf(store).Time, ct).ConfigureAwait(false);
             }

@@ -119,19 +119,28 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     }
 
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
-        string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
-        WatchAsync(keyOrPrefix, isPrefix, after, default(WatchMode), ct);
+        string keyOrPrefix, bool isPrefix, WatchPosition? after = null, WatchOptions options = default, CancellationToken ct = default) =>
+        WatchAsync(keyOrPrefix, isPrefix, after, new WatchMode { IsLocal = options.Consistency == Consistency.Local }, ct);
 
-    public IAsyncEnumerable<RegisterEvent> WatchLocalAsync(
-        string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
-        WatchAsync(keyOrPrefix, isPrefix, after, WatchMode.Local, ct);
-
-    public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct)
+    public IAsyncEnumerable<RegisterEvent> WatchAsync(
+        string keyOrPrefix, bool isPrefix, WatchPosition? after, WatchMode mode, CancellationToken ct)
     {
-        if (isPrefix)
-            CheckPrefix(keyOrPrefix);
-        else
-            CheckKey(keyOrPrefix);
+        CheckWatched(keyOrPrefix, isPrefix);
+        // A prefix that spans groups is refused here, and not with the first event.
+        _ = calls.SourceOf(keyOrPrefix, isPrefix);
+        var watch = new PositionedWatch<RegisterEvent, RegisterEvent>(
+            () => calls.SourceOf(keyOrPrefix, isPrefix),
+            (from, asked, token) => StreamAsync(keyOrPrefix, isPrefix, from, asked, token),
+            next => WatchStep.Of(next, isPrefix),
+            (next, cursor) => next with { Position = cursor.Position!.Value, StartsReset = cursor.StartsReset });
+        return watch.RunAsync(after, keyOrPrefix, isPrefix, mode, ct);
+    }
+
+    /// <summary>Returns the events after a whole revision, without positions.</summary>
+    public IAsyncEnumerable<RegisterEvent> StreamAsync(
+        string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct)
+    {
+        CheckWatched(keyOrPrefix, isPrefix);
         var events = calls.WatchAsync(keyOrPrefix, isPrefix, after, mode, ct);
         return Observer?.OnWatch(keyOrPrefix, mayEnd: isPrefix && Context.IsMember, events, Reopen) ?? events;
 
@@ -202,6 +211,14 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         Ttl = row.TtlMs == 0 ? null : TimeSpan.FromMilliseconds((long)Math.Min(row.TtlMs, MaxTtlMs)),
         Session = row.Session == 0 ? null : row.Session,
     };
+
+    private static void CheckWatched(string keyOrPrefix, bool isPrefix)
+    {
+        if (isPrefix)
+            CheckPrefix(keyOrPrefix);
+        else
+            CheckKey(keyOrPrefix);
+    }
 
     private static void CheckKey(string key)
     {

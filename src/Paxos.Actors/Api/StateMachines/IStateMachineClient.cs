@@ -61,19 +61,17 @@ public interface IStateMachineClient<TCommand, TResult>
 
     /// <summary>
     /// Watches the machine's notifications about a topic (<see cref="StateMachine{TCommand,TResult}.Notify"/>), in order. The first event
-    /// is a reset, unless <paramref name="after"/> is given. A reset also comes if notifications were lost, for example because the caller
-    /// was too slow. After a reset, ask the machine for its state: the events that follow are newer than the reset. A reset
+    /// is a reset, unless <paramref name="after"/> is given. A reset also comes if the node's history lacks notifications that the caller
+    /// has missed. After a reset, ask the machine for its state: the events that follow are newer than the reset. A reset
     /// covers every command that was acknowledged before it, so the watch waits for its node and for a quorum.
     /// </summary>
     /// <param name="topic">A topic, or the beginning of all topics to watch.</param>
     /// <param name="isPrefix">True if <paramref name="topic"/> is the beginning of topics.</param>
-    /// <param name="after">The index of the last event that the caller has seen.</param>
+    /// <param name="after">The position of the last event that the caller has seen.</param>
     /// <param name="ct">Ends the watch.</param>
-    IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default);
-
-    /// <summary>Like <see cref="WatchAsync"/>, but a reset is of the node's own replica. That needs no quorum, and may be old.</summary>
-    IAsyncEnumerable<MachineEvent<TResult>> WatchLocalAsync(
-        string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default) => WatchAsync(topic, isPrefix, after, ct);
+    /// <exception cref="NotAppliedException">Waiting cannot help: a permission is missing, or the node has ended.</exception>
+    IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
+        string topic, bool isPrefix = false, WatchPosition? after = null, WatchOptions options = default, CancellationToken ct = default);
 
     /// <summary>
     /// Opens a session, for example for one connection of a network client or for one owner of locks. The machine sees it open and end
@@ -92,8 +90,14 @@ public interface IStateMachineClient<TCommand, TResult>
 }
 
 /// <summary>An event of a watch.</summary>
-/// <param name="Index">The index of the command that caused it. A watch that begins after this index gets all later events.</param>
+/// <param name="Index">The index of the command that caused it. All notifications of one command have the same index.</param>
 /// <param name="Topic">The topic of the notification. For a reset, the topic or prefix that is watched.</param>
 /// <param name="IsReset">Earlier notifications may be missing. Ask the machine for its state.</param>
 /// <param name="Notification">The machine's notification. For a reset, the default value.</param>
-public sealed record MachineEvent<TResult>(ulong Index, string Topic, bool IsReset, TResult? Notification);
+public sealed record MachineEvent<TResult>(ulong Index, string Topic, bool IsReset, TResult? Notification)
+{
+    private readonly Uncompared<WatchPosition?> position;
+
+    /// <inheritdoc cref="Change{T}.Position"/>
+    public WatchPosition Position { get => position.Value ?? Index; init => position = new(value); }
+}

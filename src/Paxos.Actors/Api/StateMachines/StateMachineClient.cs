@@ -34,26 +34,25 @@ internal class StateMachineClient<TCommand, TResult>(
         TCommand question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
         Observed(question, isWrite: false, key: null, AskAsync(question, consistency, ct), ct);
 
-    public IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
-        string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default) =>
-        WatchAsync(topic, isPrefix, after, default(WatchMode), ct);
-
-    public IAsyncEnumerable<MachineEvent<TResult>> WatchLocalAsync(
-        string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default) =>
-        WatchAsync(topic, isPrefix, after, WatchMode.Local, ct);
-
-    private async IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
-        string topic, bool isPrefix, ulong? after, WatchMode mode, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
+        string topic,
+        bool isPrefix = false,
+        WatchPosition? after = null,
+        WatchOptions options = default,
+        [EnumeratorCancellation] CancellationToken ct = default)
     {
-        var events = calls.WatchAsync(topic, isPrefix, after, ct, mode);
-        if (calls.Sessions.Platform.Observer is { } observer)
-            events = observer.OnWatch(topic, mayEnd: false, events, () => calls.WatchAsync(topic, isPrefix, after: null, ct, mode));
-        await foreach (var @event in events.ConfigureAwait(false))
+        var watch = new PositionedWatch<TopicEvent, (TopicEvent, WatchPosition)>(
+            () => calls.Source,
+            (from, mode, token) => StreamAsync(topic, isPrefix, from, mode, token),
+            WatchStep.Of,
+            (next, cursor) => (next, cursor.Position!.Value));
+        var events = watch.RunAsync(after, topic, isPrefix, new WatchMode { IsLocal = options.Consistency == Consistency.Local }, ct);
+        await foreach (var (next, position) in events.ConfigureAwait(false))
         {
-            if (@event.Kind == TopicEventKind.Notification)
-                yield return new MachineEvent<TResult>(@event.Index, @event.Topic, IsReset: false, Decode(@event.Notification));
-            else if (@event.Kind == TopicEventKind.Reset)
-                yield return new MachineEvent<TResult>(@event.Index, @event.Topic, IsReset: true, default);
+            if (next.Kind == TopicEventKind.Reset)
+                yield return new MachineEvent<TResult>(next.Index, next.Topic, IsReset: true, default) { Position = position };
+            else if (next.Kind == TopicEventKind.Notification && TryDecode(next, options, out var notification))
+                yield return new MachineEvent<TResult>(next.Index, next.Topic, IsReset: false, notification) { Position = position };
         }
     }
 
@@ -76,6 +75,29 @@ internal class StateMachineClient<TCommand, TResult>(
 
     private async Task<TResult> AskAsync(TCommand question, Consistency consistency, CancellationToken ct) =>
         Decode(await calls.QueryAsync(Encode(question), isLocal: consistency == Consistency.Local, ct).ConfigureAwait(false));
+
+    private IAsyncEnumerable<TopicEvent> StreamAsync(string topic, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct)
+    {
+        var events = calls.WatchAsync(topic, isPrefix, after, ct, mode);
+        return calls.Sessions.Platform.Observer?.OnWatch(topic, mayEnd: false, events, Reopen) ?? events;
+
+        IAsyncEnumerable<TopicEvent> Reopen() => calls.WatchAsync(topic, isPrefix, after: null, ct, mode);
+    }
+
+    private bool TryDecode(TopicEvent next, WatchOptions options, out TResult? notification)
+    {
+        try
+        {
+            notification = Decode(next.Notification);
+            return true;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            options.OnUnreadable?.Invoke(new UnreadableValue(next.Topic, next.Index, e));
+            notification = default;
+            return false;
+        }
+    }
 
     private TResult Decode(Value result)
     {

@@ -10,6 +10,7 @@ internal sealed class LogGroup : IDisposable
 {
     private readonly CancellationTokenSource ending = new();
     private readonly TaskCompletionSource<IActorRef> client = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private object? lineage;
 
     public LogGroup(GroupId group, Func<IStateMachine> newMachine, PaxosSettings settings, Value machineSettings = default)
     {
@@ -37,6 +38,9 @@ internal sealed class LogGroup : IDisposable
     public Func<Value, int>? VersionOf { get; init; }
 
     public LogBoard Board { get; }
+
+    /// <summary>Null: the node has not joined its cluster yet. Any thread may read it.</summary>
+    public Lineage? Lineage { get => (Lineage?)Volatile.Read(ref lineage); set => Volatile.Write(ref lineage, value); }
 
     public Holdings Holdings { get; } = new();
 

@@ -54,7 +54,7 @@ internal sealed class ClientTarget(IEnumerable<string> contacts, string app = ""
             try
             {
                 // The watch moves to another member by itself. It ends only if a member refuses it.
-                await foreach (var e in Client.Registers.WatchAsync(key, isPrefix: false, after, ct))
+                await foreach (var e in Client.Registers.WatchAsync(key, isPrefix: false, after, ct: ct))
                 {
                     after = e.Revision;
                     if (e.Kind == RegisterEventKind.Reset)

@@ -27,7 +27,7 @@ internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLead
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         var mode = new WatchMode { IsLocal = isLocal, Patience = MaxWithoutLeader };
         var watch = (registers as ReplicatedRegisters)?.WatchAsync(keyOrPrefix, isPrefix, after, mode, ended.Token)
-            ?? registers.WatchAsync(keyOrPrefix, isPrefix, after, ended.Token);
+            ?? registers.WatchAsync(keyOrPrefix, isPrefix, after, ct: ended.Token);
         await using var events = watch.GetAsyncEnumerator(ended.Token);
         var writer = new RegisterEventWriter(context.Response, isPrefix, clientHasId: after is not null);
         var next = events.MoveNextAsync().AsTask();

@@ -64,7 +64,7 @@ internal sealed class SharedRegisters(World world)
             var isFirst = true;
             try
             {
-                await foreach (var change in client.Paxos.Registers.WatchAsync(key, isPrefix: false, stretch?.Through, enough.Token))
+                await foreach (var change in client.Paxos.Registers.WatchAsync(key, isPrefix: false, stretch?.Through, ct: enough.Token))
                 {
                     if (era != world.Era)
                         return;

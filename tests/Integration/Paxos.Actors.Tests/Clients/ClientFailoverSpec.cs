@@ -31,7 +31,7 @@ public sealed class ClientFailoverSpec
         await using var session = await client.Registers.OpenSessionAsync(TimeSpan.FromSeconds(4));
         using var end = new CancellationTokenSource();
         var (written, seen, counted, names) = (new List<ulong>(), new List<ulong>(), 0, 0);
-        await using var watch = client.Registers.WatchAsync("k", isPrefix: false, after: 0, end.Token).GetAsyncEnumerator();
+        await using var watch = client.Registers.WatchAsync("k", isPrefix: false, after: 0, ct: end.Token).GetAsyncEnumerator();
 
         var ofMember = LongestGapAsync(end, () => Task.WhenAll(
             member.Register<string>("m").WriteAsync("v"), member.StateMachine<int, int>("count").ApplyAsync(0)));

@@ -47,7 +47,7 @@ public sealed class SickMemberSpec
         await using var ofMachine = await count.OpenSessionAsync(TimeSpan.FromSeconds(4));
         using var end = new CancellationTokenSource();
         var (written, seen, counted, names) = (new List<ulong>(), new List<ulong>(), 0, 0);
-        await using var watch = client.Registers.WatchAsync("k", isPrefix: false, after: 0, end.Token).GetAsyncEnumerator();
+        await using var watch = client.Registers.WatchAsync("k", isPrefix: false, after: 0, ct: end.Token).GetAsyncEnumerator();
         var (pause, value) = (TimeSpan.FromMilliseconds(150), new byte[sickness is "full disk" ? 100_000 : 1]);
 
         var ofMember = LongestGapAsync(end, () => Task.WhenAll(

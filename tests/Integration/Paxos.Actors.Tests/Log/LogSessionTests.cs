@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
@@ -163,6 +164,8 @@ public sealed class LogSessionTests
         public Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) => throw new NotSupportedException();
 
         public Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct) => throw new NotSupportedException();
+
+        public WatchSource? Source => null;
 
         public IAsyncEnumerable<TopicEvent> WatchAsync(
             string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct, WatchMode mode = default) =>

@@ -46,7 +46,9 @@ public sealed class RegisterBatchesTests
 
     private sealed class ScriptedStore(params RegisterEvent[] events) : IRegisterStore
     {
-        public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) => events.ToAsyncEnumerable();
+        public IAsyncEnumerable<RegisterEvent> WatchAsync(
+            string keyOrPrefix, bool isPrefix, WatchPosition? after, WatchOptions options, CancellationToken ct) =>
+            events.ToAsyncEnumerable();
 
         public Task<RegisterItem?> ReadAsync(string key, Consistency consistency, CancellationToken ct) => Task.FromResult<RegisterItem?>(null);
 

@@ -42,7 +42,6 @@ internal static class CancelableCalls
         new("IRegisterStore.TransactAsync", (app, ct) => app.Store.TransactAsync(Transaction, ct: ct)),
         new("IRegisterStore.OpenSessionAsync", (app, ct) => app.KeepAsync(app.Store.OpenSessionAsync(CancelingApp.Timeout, ct))),
         Watch("IRegisterStore.WatchAsync", (app, ct) => app.Store.WatchAsync("key", isPrefix: false, ct: ct)),
-        Watch("IRegisterStore.WatchLocalAsync", (app, ct) => app.Store.WatchLocalAsync("key", isPrefix: false, ct: ct)),
         Watch("RegisterBatches.WatchBatchesAsync", (app, ct) => app.Store.WatchBatchesAsync("", isPrefix: true, ct: ct)),
 
         new("IRegister.ReadAsync", (app, ct) => app.Number.ReadAsync(ct)),
@@ -52,8 +51,6 @@ internal static class CancelableCalls
         new("IRegister.DeleteAsync", (app, ct) => app.Number.DeleteAsync(ct: ct)),
         new("IRegister.RemoveAsync", (app, ct) => app.Number.RemoveAsync(default, ct)),
         Watch("IRegister.WatchAsync", (app, ct) => app.Number.WatchAsync(ct: ct)),
-        Watch("IRegister.WatchLocalAsync", (app, ct) => app.Number.WatchLocalAsync(ct: ct)),
-        Watch("IRegister.WatchWithUnreadableAsync", (app, ct) => app.Number.WatchWithUnreadableAsync(ct: ct)),
         // The second update waits for its turn.
         new("RegisterUpdates.UpdateAsync", (app, ct) => app.Paxos.Register<int>("count").UpdateAsync(count => count + 1, ct: ct)),
         new("RegisterUpdates.UpdateAsync", (app, ct) => app.Paxos.Register<int>("count").UpdateAsync(count => count + 2, ct: ct)),
@@ -64,7 +61,6 @@ internal static class CancelableCalls
         new("IStateMachineClient.QueryAsync", (app, ct) => app.Machine.QueryAsync(0, ct: ct)),
         new("IStateMachineClient.OpenSessionAsync", (app, ct) => app.KeepAsync(app.Machine.OpenSessionAsync(CancelingApp.Timeout, ct))),
         Watch("IStateMachineClient.WatchAsync", (app, ct) => app.Machine.WatchAsync("topic", ct: ct)),
-        Watch("IStateMachineClient.WatchLocalAsync", (app, ct) => app.Machine.WatchLocalAsync("topic", ct: ct)),
         new("IMachineSession.ApplyAsync", (app, ct) => app.Session.ApplyAsync(1, ct)),
 
         new("ILock.AcquireAsync", (app, ct) => app.KeepAsync(app.Lock("free").AcquireAsync(ct))),

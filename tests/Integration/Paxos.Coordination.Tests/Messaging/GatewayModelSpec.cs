@@ -263,7 +263,7 @@ public sealed class GatewayModelSpec
             {
                 After = model.FeedVersion > 0 && Random.Next(2) == 0 ? model.FeedVersion : null,
                 Codec = Random.Next(2) == 0 ? new JsonCodec<int>(new JsonSerializerOptions()) : null,
-                AutoResume = Random.Next(2) == 0,
+                OnUnreadable = Random.Next(2) == 0 ? _ => { } : null,
             });
         }
 

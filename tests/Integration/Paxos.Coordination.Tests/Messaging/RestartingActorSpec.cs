@@ -25,7 +25,7 @@ public sealed class RestartingActorSpec
             ("nothing", first => first, 1),
             ("After", first => first with { After = version }, 1),
             ("codec", first => first with { Codec = new JsonCodec<int>(new JsonSerializerOptions()) }, 1),
-            ("AutoResume", first => first with { AutoResume = true }, 1),
+            ("OnUnreadable", first => first with { OnUnreadable = _ => { } }, 1),
             ("type", first => new Subscribe<long>(first.Key, first.Subscriber), 2),
             ("key", first => first with { Key = "k", IsPrefix = true }, 2),
             ("IsPrefix", first => first with { IsPrefix = true }, 2),

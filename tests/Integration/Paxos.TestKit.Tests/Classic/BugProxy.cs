@@ -80,7 +80,7 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
                 break;
             case Subscribe<string> subscribe:
                 gateway.Tell(subscribe with { Subscriber = Self });
-                gateway.Tell(new Subscribe<string[]>("plan", Self) { AutoResume = true });
+                gateway.Tell(new Subscribe<string[]>("plan", Self));
                 break;
             case Changed<string[]> { Changes: [{ Value: { } plan }] }:
                 history.Newest = Math.Max(history.Newest, plan.Version);

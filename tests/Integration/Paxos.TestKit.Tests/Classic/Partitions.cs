@@ -34,7 +34,7 @@ public sealed class Assigner : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         gateway.Tell(new Campaign("assigner", name, Self));
-        gateway.Tell(new Subscribe<string>("workers/", Self) { IsPrefix = true, AutoResume = true, WithUnreadable = true });
+        gateway.Tell(new Subscribe<string>("workers/", Self) { IsPrefix = true });
     }
 
     private void Idle() => ReceiveEvents(onChange: WritePlan);
@@ -105,8 +105,7 @@ public sealed class Assigner : ReceiveActor, IWithTimers
         foreach (var change in changed.Changes)
         {
             var worker = change.Key["workers/".Length..];
-            // Only the key matters, so a worker with an unreadable value counts too.
-            if (change is { Unreadable: null, Value: null })
+            if (change.Value is null)
                 workers.Remove(worker);
             else
                 workers.Add(worker);
@@ -152,7 +151,7 @@ public sealed class Worker : ReceiveActor
     protected override void PreStart()
     {
         gateway.Tell(new PutEphemeral<string>($"workers/{name}", "up", Self));
-        gateway.Tell(new Subscribe<string[]>("plan", Self) { AutoResume = true, WithUnreadable = true });
+        gateway.Tell(new Subscribe<string[]>("plan", Self));
     }
 
     protected override void PostStop() => Take([]);
@@ -180,9 +179,6 @@ public sealed class Worker : ReceiveActor
 
     private void ReceiveEvents(Action onPlan)
     {
-        Receive<Changed<string[]>>(
-            changed => changed.Changes is [{ Unreadable: not null }],
-            changed => Context.GetLogger().Warning("The worker keeps its plan. {0}", changed.Changes[0].Unreadable!.Message));
         Receive<Changed<string[]>>(changed =>
         {
             // An absent plan assigns nothing.

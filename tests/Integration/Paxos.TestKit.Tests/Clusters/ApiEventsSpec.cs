@@ -67,7 +67,8 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
         {
             await using var cluster = await SimulatedCluster.StartAsync(1, setup: PaxosSetup.Empty.WithMachine("echo", () => new Echo()));
             var echo = cluster.StartApp().StateMachine<int, int>("echo");
-            var events = echo.WatchLocalAsync("echo").Select(it => it.IsReset ? "reset" : $"{it.Notification}").Take(3).ToListAsync();
+            var events = echo.WatchAsync("echo", options: new() { Consistency = Consistency.Local })
+            .Select(it => it.IsReset ? "reset" : $"{it.Notification}").Take(3).ToListAsync();
             var faults = cluster.ExploreAsync(FaultKinds.All, 6 * Second);
             await VirtualTime.DelayAsync((4.5 * Second) - VirtualTime.Elapsed);
 

@@ -53,6 +53,7 @@ internal sealed class ShakyRegisters : IRegisterStore
         string prefix, string? after = null, int limit = 100, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
         throw new NotSupportedException();
 
-    public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
+    public IAsyncEnumerable<RegisterEvent> WatchAsync(
+        string keyOrPrefix, bool isPrefix, WatchPosition? after = null, WatchOptions options = default, CancellationToken ct = default) =>
         throw new NotSupportedException();
 }

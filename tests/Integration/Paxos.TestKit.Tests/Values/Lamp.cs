@@ -7,12 +7,12 @@ internal sealed class Lamp : ReceiveActor
 {
     public Lamp(IActorRef gateway)
     {
-        gateway.Tell(new Subscribe<string>("lamp", Self) { AutoResume = true, WithUnreadable = true });
+        gateway.Tell(new Subscribe<string>("lamp", Self));
         Receive<Subscribed>(_ => { });
         Receive<Changed<string>>(changed =>
         {
             var change = changed.Changes.SingleOrDefault();
-            Console.WriteLine(change?.Unreadable?.Message ?? change?.Value?.Value ?? "absent");
+            Console.WriteLine(change?.Value?.Value ?? "absent");
         });
 
         // The last argument of a message comes back in its reply.

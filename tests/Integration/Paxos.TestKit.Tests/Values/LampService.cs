@@ -7,12 +7,7 @@ internal sealed class LampService(IPaxos paxos) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        await foreach (var change in paxos.Register<string>("lamp").WatchWithUnreadableAsync(ct: stoppingToken))
-        {
-            if (change.Unreadable is { } problem)
-                Console.WriteLine(problem.Message);
-            else
-                Console.WriteLine(change.Value is { } lamp ? $"{lamp.Value} since version {lamp.Version}" : "absent");
-        }
+        await foreach (var change in paxos.Register<string>("lamp").WatchAsync(ct: stoppingToken))
+            Console.WriteLine(change.Value is { } lamp ? $"{lamp.Value} since version {lamp.Version}" : "absent");
     }
 }

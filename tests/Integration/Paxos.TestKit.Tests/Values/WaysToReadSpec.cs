@@ -12,7 +12,7 @@ public sealed class WaysToReadSpec
     private const string Typo = """{"MaxItems":"six"}""";
 
     private static readonly string[] Ways =
-        ["read", "update", "watch", "local watch", "watch with unreadable", "view", "get", "subscribe", "subscribe with unreadable"];
+        ["read", "update", "watch", "local watch", "view", "get", "subscribe"];
 
     public static IEnumerable<object[]> Table =>
         from way in Ways from process in (string[])["a", "app"] select new object[] { way, process };
@@ -54,13 +54,12 @@ public sealed class WaysToReadSpec
             await app.WriteAsync(Key, """{"MaxItems":7}""");
             await app.Paxos.Registers.DeleteAsync(Key);
 
-            var changes = await app.Paxos.Register<Limits>(Key).WatchWithUnreadableAsync(start, consistency).Take(3).ToListAsync();
+            List<UnreadableValue> skipped = [];
+            var options = new WatchOptions { Consistency = consistency, OnUnreadable = skipped.Add };
+            var changes = await app.Paxos.Register<Limits>(Key).WatchAsync(start, options).Take(2).ToListAsync();
 
-            Assert.Equal(bad, changes[0].Revision);
-            Assert.Same(changes[0].Unreadable, Assert.Throws<FormatException>(() => changes[0].Value is null));
-            Assert.Contains("Unreadable = The register", $"{changes[0]}", StringComparison.Ordinal);
-            Assert.Equal([7, null], changes.Skip(1).Select(change => change.Value?.Value.MaxItems));
-            Assert.Equal($"Change {{ Key = {Key}, Value = , Revision = {changes[2].Revision}, IsReset = False }}", $"{changes[2]}");
+            Assert.Equal(bad, Assert.Single(skipped).Version);
+            Assert.Equal([7, null], changes.Select(change => change.Value?.Value.MaxItems));
         });
 
     [Theory]
@@ -70,20 +69,20 @@ public sealed class WaysToReadSpec
     {
         await app.WriteAsync("p/bad", Typo);
         await app.WriteAsync("p/good", "{}");
-        var probe = app.Send(self => new Subscribe<Limits>("p/", self) { IsPrefix = true, WithUnreadable = true });
+        var probe = app.Send(self => new Subscribe<Limits>("p/", self) { IsPrefix = true });
         await probe.ExpectMsgAsync<Subscribed>();
-        Assert.Equal(["p/bad unreadable", "p/good 0"], await NextAsync());
+        Assert.Equal(["p/good 0"], await NextAsync());
 
         await app.Paxos.Registers.TransactAsync(new()
         {
             Then = [RegisterStep.Put("p/bad", "?"u8.ToArray()), RegisterStep.Put("p/good", """{"MaxItems":1}"""u8.ToArray())],
         });
-        Assert.Equal(["p/bad unreadable", "p/good 1"], await NextAsync());
+        Assert.Equal(["p/good 1"], await NextAsync());
         await app.Paxos.Registers.DeleteAsync("p/bad");
         Assert.Equal(["p/bad "], await NextAsync());
 
         async Task<IEnumerable<string>> NextAsync() => (await probe.ExpectMsgAsync<Changed<Limits>>()).Changes
-            .Select(change => change.Unreadable is null ? $"{change.Key} {change.Value?.Value.MaxItems}" : $"{change.Key} unreadable");
+            .Select(change => $"{change.Key} {change.Value?.Value.MaxItems}");
     });
 
     private static async Task<Limits> ReadAsync(App app, string way)
@@ -94,11 +93,11 @@ public sealed class WaysToReadSpec
             "read" => (await register.ReadAsync())!.Value,
             "update" => (await register.UpdateAsync(old => old!)).Value,
             "watch" => (await register.WatchAsync().FirstAsync()).Value!.Value,
-            "local watch" => (await register.WatchLocalAsync().FirstAsync()).Value!.Value,
-            "watch with unreadable" => (await register.WatchWithUnreadableAsync().FirstAsync()).Value!.Value,
+            "local watch" => (await register.WatchAsync(options: new() { Consistency = Consistency.Local })
+                .FirstAsync()).Value!.Value,
             "view" => await ViewAsync(),
             "get" => await ReplyAsync(app.Send(_ => new Get<Limits>(Key))),
-            _ => await ReplyAsync(app.Send(self => new Subscribe<Limits>(Key, self) { WithUnreadable = way != "subscribe" })),
+            _ => await ReplyAsync(app.Send(self => new Subscribe<Limits>(Key, self))),
         };
 
         async Task<Limits> ViewAsync()

@@ -61,7 +61,7 @@ internal sealed class SimulatedMachine(SimulatedNode node, Func<ReplicatedTree> 
         throw new NotSupportedException();
 
     public IAsyncEnumerable<MachineEvent<ReadOnlyMemory<byte>>> WatchAsync(
-        string topic, bool isPrefix, ulong? after, CancellationToken ct) =>
+        string topic, bool isPrefix, WatchPosition? after, WatchOptions options, CancellationToken ct) =>
         throw new NotSupportedException();
 
     public Task<IMachineSession<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> OpenSessionAsync(TimeSpan timeout, CancellationToken ct) =>

@@ -27,7 +27,7 @@ public sealed class SurfaceTests(SurfaceTests.Release release) : IClassFixture<S
     [InlineData("package", "Paxos.TestKit.Hosting")]
     [InlineData("namespace", "Paxos.Actors.Members")]
     [InlineData("type", "RetirementRefusedException")]
-    [InlineData("member", "WatchLocalAsync")]
+    [InlineData("member", "WatchBatchesAsync")]
     [InlineData("member", "QuotaExceeded")]
     [InlineData("member", "ExceptionType")]
     [InlineData("command", "paxos journal move")]

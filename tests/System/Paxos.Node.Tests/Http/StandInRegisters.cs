@@ -114,14 +114,15 @@ internal sealed class StandInRegisters : IRegisterStore
     }
 
     public async IAsyncEnumerable<RegisterEvent> WatchAsync(
-        string keyOrPrefix, bool isPrefix, ulong? after = null, [EnumeratorCancellation] CancellationToken ct = default)
+        string keyOrPrefix, bool isPrefix, WatchPosition? after, WatchOptions options, [EnumeratorCancellation] CancellationToken ct)
     {
         if (Failure is not null)
             throw Failure;
+        var from = after?.Revision;
         var channel = Channel.CreateUnbounded<RegisterEvent>();
         lock (gate)
         {
-            foreach (var e in after >= CompactedThrough ? history.Where(e => e.Revision > after) : Now(keyOrPrefix, isPrefix))
+            foreach (var e in from >= CompactedThrough ? history.Where(e => e.Revision > from) : Now(keyOrPrefix, isPrefix))
                 channel.Writer.TryWrite(e);
             watchers.Add(channel);
         }

@@ -36,7 +36,8 @@ internal sealed class StandInUserLog(StateMachine<UserChange, bool> machine, Act
     public Task<bool> QueryAsync(UserChange question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
         throw new NotSupportedException();
 
-    public IAsyncEnumerable<MachineEvent<bool>> WatchAsync(string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default) =>
+    public IAsyncEnumerable<MachineEvent<bool>> WatchAsync(
+        string topic, bool isPrefix = false, WatchPosition? after = null, WatchOptions options = default, CancellationToken ct = default) =>
         throw new NotSupportedException();
 
     public Task<IMachineSession<UserChange, bool>> OpenSessionAsync(TimeSpan timeout, CancellationToken ct = default) =>

@@ -83,6 +83,7 @@ public sealed class TruckSpec
 
         public Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct) => throw new NotSupportedException();
 
-        public IAsyncEnumerable<Change<Truck>> WatchAsync(ulong? from, CancellationToken ct) => throw new NotSupportedException();
+        public IAsyncEnumerable<Change<Truck>> WatchAsync(WatchPosition? after, WatchOptions options, CancellationToken ct) =>
+            throw new NotSupportedException();
     }
 }

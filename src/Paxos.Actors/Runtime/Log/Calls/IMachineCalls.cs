@@ -1,5 +1,6 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Registers;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -14,6 +15,9 @@ internal interface IMachineCalls : ISessionCalls, IRevocable
 
     /// <param name="isLocal">True if the answer may be stale.</param>
     Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct);
+
+    /// <summary>The log that the watches follow. Null: this process has not met its cluster yet.</summary>
+    WatchSource? Source { get; }
 
     /// <param name="after">The last index that the caller has seen. Null: the watch begins with a reset.</param>
     IAsyncEnumerable<TopicEvent> WatchAsync(

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
@@ -22,6 +23,9 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         Holdings = group.Holdings,
         IsMember = true,
     };
+
+    public WatchSource? Source =>
+        group.Lineage is { } lineage ? WatchSource.OfMachine(settings.Cluster, lineage, group.Group.ToString()) : null;
 
     private bool ContinuesInline { get; init; }
 

@@ -15,7 +15,11 @@ internal enum TopicEventKind
     Progress,
 }
 
-internal sealed record TopicEvent(TopicEventKind Kind, ulong Index, string Topic, Value Notification = default);
+internal sealed record TopicEvent(TopicEventKind Kind, ulong Index, string Topic, Value Notification = default)
+{
+    /// <summary>True for the last notification of a command that matches the watch. False if that is unknown.</summary>
+    public bool IsLast { get; init; }
+}
 
 internal sealed class TopicWatcher(string topicOrPrefix, bool isPrefix, ulong? after, int buffer, SharedBuffer? memory = null)
     : BufferedWatcher<TopicEvent>(topicOrPrefix, isPrefix, after, buffer, memory)

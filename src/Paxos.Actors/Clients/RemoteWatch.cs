@@ -2,50 +2,49 @@ using System.Runtime.CompilerServices;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Registers;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
 
-/// <summary>Watches at one member after another. No event is missing or repeated.</summary>
-internal sealed class RemoteWatches(ClientCalls client)
+/// <summary>One watch of a client, at one member after another. No event is missing or repeated.</summary>
+/// <param name="ask">Makes the call that asks for the next events.</param>
+internal sealed class RemoteWatch<TEvent>(
+    ClientCalls client, Func<Proto.WatchNext, Proto.Call> ask, Func<Proto.WatchEvent, TEvent> convert, Func<TEvent, WatchStep> stepOf)
 {
     private static readonly TimeSpan PauseBeforeReopening = TimeSpan.FromMilliseconds(100);
 
     private readonly Platform platform = client.Sessions.Platform;
 
-    /// <param name="ask">Makes the call that asks for the next events.</param>
-    public async IAsyncEnumerable<Proto.WatchEvent> WatchAsync(
-        Func<Proto.WatchNext, Proto.Call> ask,
-        string keyOrPrefix,
-        bool isPrefix,
-        ulong? after,
-        WatchMode mode,
-        [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<TEvent> RunAsync(
+        string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, [EnumeratorCancellation] CancellationToken ct)
     {
-        var position = new WatchPosition(after, isPrefix);
+        var cursor = new WatchCursor(after, keyOrPrefix, isPrefix);
         var since = new StrongBox<long?>();
-        while (true)
+        for (var isBehind = false; ;)
         {
-            var next = new Proto.WatchNext { Id = (ulong)platform.Random.NextInt64(), Key = keyOrPrefix };
-            (next.IsPrefix, next.IsLocal, next.IsInternal) = (isPrefix, mode.IsLocal, mode.IsInternal);
-            if (position.Reopen() is { } from)
+            var floor = client.Lineage?.Floor ?? 0;
+            cursor.Follow(new WatchSource { Floor = floor });
+            var next = new Proto.WatchNext { Id = (ulong)platform.Random.NextInt64(), Key = keyOrPrefix, IsPrefix = isPrefix };
+            // A member that lags may never reach the consumer's revision, so only a linearizable reset is sure to come.
+            (next.IsLocal, next.IsInternal, isBehind) = (mode.IsLocal && !isBehind, mode.IsInternal, false);
+            if (cursor.Begin() is { } from)
                 (next.HasAfter, next.After) = (true, from);
-            while (await NextAsync(ask(next), mode, since, ct).ConfigureAwait(false) is { } page)
+            while (!isBehind && await NextAsync(ask(next), mode, since, ct).ConfigureAwait(false) is { } page)
             {
-                var isBehind = false;
-                foreach (var @event in page.Items)
+                // The client has met a restored cluster, in which the position means nothing.
+                if (client.Lineage?.Floor != floor)
+                    break;
+                foreach (var item in page.Items)
                 {
-                    isBehind = position.IsBehind(@event);
+                    var @event = convert(item);
+                    var step = stepOf(@event);
+                    isBehind = next.IsLocal && cursor.IsBehind(step);
                     if (isBehind)
                         break;
-                    if (position.Take(@event))
+                    if (cursor.Take(step))
                         yield return @event;
                     ct.ThrowIfCancellationRequested();
-                }
-                if (isBehind)
-                {
-                    await Task.Delay(PauseBeforeReopening, platform.Time, ct).ConfigureAwait(false);
-                    break;
                 }
                 next = next.Clone();
                 next.Page++;
