@@ -21,9 +21,9 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
     private readonly IActorRef client;
     private readonly NodeId self;
     private readonly Dictionary<Role, SupervisedRole> children = [];
-    private readonly IActorRef watches;
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
+    private IActorRef watches;
     private NodeId lastLeader;
     private ulong started;
 
@@ -34,9 +34,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         this.published = published;
         this.client = client;
         self = log.Group.Node.Self.Id;
-        var node = log.Group.Node;
-        watches = Context.ActorOf(
-            WatchesActor.Props(log.Settings, node.Board.Memory.HistoryBytes, node.Settings.Buffers.Watches), "watches");
+        watches = StartWatches();
     }
 
     private IActorRef Learner => children[Role.Learner].Child ?? ActorRefs.Nobody;
@@ -72,6 +70,13 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             else
                 log.Router.Set(role, ActorRefs.Nobody);
         }
+    }
+
+    private IActorRef StartWatches()
+    {
+        var node = log.Group.Node;
+        return Context.Watch(Context.ActorOf(
+            WatchesActor.Props(log.Settings, node.Board.Memory.HistoryBytes, node.Settings.Buffers.Watches), "watches"));
     }
 
     private Props PropsOf(Role role) => role switch
@@ -146,6 +151,12 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 break;
             case AcceptorNeeded:
                 life.BecomeVoter(effects);
+                break;
+            // A new learner fills the new history from its snapshot and the log.
+            case Terminated terminated when terminated.ActorRef.Equals(watches) && life.State.Fault is null:
+                watches = StartWatches();
+                children[Role.Learner].Props = PropsOf(Role.Learner);
+                Context.Stop(Learner);
                 break;
             case Terminated terminated:
                 OnStopped(terminated.ActorRef);

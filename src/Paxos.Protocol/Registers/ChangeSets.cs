@@ -8,6 +8,9 @@ internal sealed class TransactionChanges(List<(string Topic, Value Notification)
 {
     private const int MaxSorted = 1024;
 
+    private static readonly Comparer<string> BeforeEqual =
+        Comparer<string>.Create((each, sought) => string.CompareOrdinal(each, sought) < 0 ? -1 : 1);
+
     // Each watcher asks, so a long transaction must not cost each of them a pass over all its changes.
     private readonly (string[] Topics, int[] Indexes)? sorted = changes.Count > RegisterCommand.Transaction.MaxItems ? Sort(changes) : null;
 
@@ -28,8 +31,8 @@ internal sealed class TransactionChanges(List<(string Topic, Value Notification)
     private static bool Matches(string topic, string topicOrPrefix, bool isPrefix) =>
         isPrefix ? topic.StartsWith(topicOrPrefix, StringComparison.Ordinal) : topic == topicOrPrefix;
 
-    private static int FirstFrom(string[] topics, string topic) =>
-        Array.BinarySearch(topics, topic, StringComparer.Ordinal) is var at && at < 0 ? ~at : at;
+    // The command of a state machine may notify a topic many times, so the search never stops at an equal one.
+    private static int FirstFrom(string[] topics, string topic) => ~Array.BinarySearch(topics, topic, BeforeEqual);
 
     private static (string[] Topics, int[] Indexes) Sort(List<(string Topic, Value Notification)> changes)
     {

@@ -74,7 +74,7 @@ internal sealed class LearnerPace(OutputBacklog backlog, Effects effects, IActor
             if (effects[seen] is Completed completed)
                 resultBytes += ItemBytes + completed.Result.Value.Bytes.Length;
             else if (effects[seen] is Notified notified)
-                notificationBytes += ItemBytes + WatchesActor.SizeOf(notified);
+                notificationBytes += ItemBytes + WatchHistory.SizeOf(notified);
         }
     }
 

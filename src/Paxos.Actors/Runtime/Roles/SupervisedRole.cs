@@ -14,13 +14,16 @@ internal sealed class SupervisedRole(string name, Props props, PaxosSettings set
 
     public string Name => name;
 
+    /// <summary>Those of the next start.</summary>
+    public Props Props { get; set; } = props;
+
     /// <summary>Null while the role is down.</summary>
     public IActorRef? Child { get; private set; }
 
     /// <param name="suffix">Appended to the name of this actor.</param>
     public IActorRef Start(IActorContext context, string suffix = "")
     {
-        Child = context.Watch(context.ActorOf(props, name + suffix));
+        Child = context.Watch(context.ActorOf(Props, name + suffix));
         while (held.TryDequeue(out var next))
             Child.Tell(next.Message, next.Sender);
         return Child;

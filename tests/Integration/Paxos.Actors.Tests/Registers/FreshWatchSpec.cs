@@ -78,7 +78,7 @@ public sealed class FreshWatchSpec
     });
 
     [Fact]
-    public Task A_local_reset_is_not_older_than_what_the_caller_has_seen() => VirtualTime.RunAsync(async () =>
+    public Task A_local_watch_ahead_of_a_snapshot_goes_on_without_a_reset() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartBehindAsync(
             "paxos.protocol = paxos\npaxos.log { snapshot-every-slots = 10, snapshot-soonest-slots = 10, retain-slots = 1 }");
@@ -95,8 +95,9 @@ public sealed class FreshWatchSpec
         Assert.Empty(seen);
 
         entries.Stop();
+        await cluster["b"].Register<string>("key").WriteAsync("next");
         await cluster.UntilAsync(() => seen.Count > 0, "the watch has begun");
-        Assert.Equal(["reset newest"], seen);
+        Assert.Equal(["next"], seen);
 
         async Task<string> LocalAsync() =>
             System.Text.Encoding.UTF8.GetString((await cluster["a"].Registers.ReadAsync("key", Consistency.Local))!.Value.Span);

@@ -184,27 +184,6 @@ public sealed class RegisterHardCasesSpec
     });
 
     [Fact]
-    public Task A_watcher_that_falls_behind_begins_again_with_how_it_is() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync("paxos.log.watch-buffer = 3");
-        var count = cluster["a"].Register<int>("count");
-        await count.WriteAsync(0);
-        await using var changes = cluster["a"].Registers.WatchAsync("count", isPrefix: false).GetAsyncEnumerator();
-        Assert.True(await changes.MoveNextAsync());
-        Assert.Equal(RegisterEventKind.Reset, changes.Current.Kind);
-        for (var i = 1; i <= 20; i++)
-            await count.WriteAsync(i);
-        var seen = new List<RegisterEvent>();
-        while (seen is not [.., { Value: { } last }] || !last.Span.SequenceEqual("20"u8))
-        {
-            Assert.True(await changes.MoveNextAsync());
-            seen.Add(changes.Current);
-        }
-        Assert.Contains(seen, change => change.Kind == RegisterEventKind.Reset);
-        Assert.True(seen.Count(change => change.Kind == RegisterEventKind.Put) < 20, "it missed nothing");
-    });
-
-    [Fact]
     public Task A_slow_watcher_of_many_registers_misses_no_change_when_the_learner_starts_again() => VirtualTime.RunAsync(async () =>
     {
         const int Keys = 1_500;

@@ -1,4 +1,3 @@
-using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.TestKit.Clusters;
 
@@ -10,12 +9,16 @@ public sealed class SlowWatchersSpec
     private const int Keys = 2000;
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public Task Only_the_oldest_and_the_newest_keep_what_they_have_not_read(bool isInReset) => VirtualTime.RunAsync(async () =>
+    [InlineData(true, 1, @"^\+-{6,8}\+{1,3}$")]
+    [InlineData(false, 1, @"^\+-{6,8}\+{1,3}$")]
+    [InlineData(true, 100, @"^\+{10}$")]
+    [InlineData(false, 100, @"^\+{10}$")]
+    public Task Only_the_oldest_and_the_newest_keep_what_they_have_not_read(
+        bool isInReset, int history, string expected) => VirtualTime.RunAsync(async () =>
     {
         // A transaction counts about 540 KB, and pins may use half of the limit.
-        await using var cluster = await Simulated.StartAsync("paxos.log.watch-buffer-bytes = 4MiB", nodes: 1);
+        await using var cluster = await Simulated.StartAsync(
+            $"paxos.log {{ watch-buffer-bytes = 4MiB, watch-history-events = {history} }}", nodes: 1);
         var (store, watches) = (cluster["a"].Registers, new List<IAsyncEnumerator<RegisterEvent>>());
         var revision = await RewriteAsync(store);
         for (var i = 0; i < 10; i++)
@@ -30,21 +33,14 @@ public sealed class SlowWatchersSpec
         var outcomes = "";
         foreach (var watch in watches)
         {
-            var failure = await Record.ExceptionAsync(async () =>
-            {
-                for (var read = 1; read < Keys; read++)
-                    Assert.True(await watch.MoveNextAsync());
-            });
-            outcomes += failure switch
-            {
-                null => "+",
-                NotAppliedException { Reason: NotAppliedReason.Overloaded } => "-",
-                _ => $"{failure}",
-            };
+            var first = watch.Current;
+            for (var read = 1; read < Keys; read++)
+                Assert.True(await watch.MoveNextAsync());
+            var isReset = watch.Current.Kind == RegisterEventKind.Reset && watch.Current.Revision > first.Revision;
+            outcomes += watch.Current.Version == first.Version ? "+" : isReset ? "-" : "?";
             await watch.DisposeAsync();
         }
-        Assert.Matches(@"^\+-{6,8}\+{1,3}$", outcomes);
-        await RewriteAsync(store);
+        Assert.Matches(expected, outcomes);
         await cluster.UntilAsync(() => cluster["a"].Settings.Buffers.Watches.Bytes == 0, "all memory is released");
     });
 

@@ -1,18 +1,17 @@
 using Paxos.Actors.Limits;
 using Paxos.Actors.Log;
-using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
 public sealed class WatchBytesSpec
 {
     private readonly SharedBuffer memory = new(1_000_000);
+    private ulong index;
 
     [Fact]
-    public void A_slow_watcher_ends_at_half_of_the_limit_and_leaves_room_for_the_others()
+    public void A_slow_watcher_pauses_at_half_of_the_limit_and_leaves_room_for_the_others()
     {
         Assert.Equal(5, Fill(NewWatcher(), 100_000));
         var other = NewWatcher();
@@ -28,13 +27,12 @@ public sealed class WatchBytesSpec
     }
 
     [Fact]
-    public async Task Reading_and_closing_release_the_bytes()
+    public void Reading_and_closing_release_the_bytes()
     {
         var (read, closed) = (NewWatcher(), NewWatcher());
         Assert.True(closed.Offer(Change(100_000)));
         Assert.Equal(4, Fill(read, 100_000));
-        read.End();
-        await foreach (var change in read.ReadAsync(CancellationToken.None))
+        while (read.TryTake(out var change))
             Assert.Equal(TopicEventKind.Notification, change.Kind);
         Assert.InRange(memory.Bytes, 100_000, 101_000);
 
@@ -43,40 +41,13 @@ public sealed class WatchBytesSpec
         Assert.Equal(0, memory.Bytes);
     }
 
-    [Fact]
-    public Task A_watcher_of_large_values_that_falls_behind_begins_again_with_the_current_state() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync("paxos.log.watch-buffer-bytes = 100000", nodes: 1);
-        var registers = cluster["a"].Registers;
-        await using var lamp = registers.WatchAsync("lamp", isPrefix: false).GetAsyncEnumerator();
-        await using var door = registers.WatchAsync("door", isPrefix: false).GetAsyncEnumerator();
-        Assert.Equal(RegisterEventKind.Reset, await NextAsync(lamp));
-        Assert.Equal(RegisterEventKind.Reset, await NextAsync(door));
-
-        await registers.WriteAsync("lamp", new byte[60_000]);
-        var last = await registers.WriteAsync("lamp", new byte[60_000]);
-        // Changes are offered in order, so this one shows that both writes were offered.
-        await registers.WriteAsync("door", new byte[1]);
-        Assert.Equal(RegisterEventKind.Put, await NextAsync(door));
-
-        Assert.Equal(RegisterEventKind.Put, await NextAsync(lamp));
-        Assert.Equal(RegisterEventKind.Reset, await NextAsync(lamp));
-        Assert.Equal(last.Version, lamp.Current.Version);
-    });
-
-    private static async Task<RegisterEventKind> NextAsync(IAsyncEnumerator<RegisterEvent> events)
-    {
-        Assert.True(await events.MoveNextAsync());
-        return events.Current.Kind;
-    }
-
-    private static Notified Change(int bytes) => new(1, "lamp", new Value(new byte[bytes]));
+    private Notified Change(int bytes) => new(++index, "lamp", new Value(new byte[bytes]));
 
     // Returns the number of changes that the watcher took.
-    private static int Fill(TopicWatcher watcher, int bytes)
+    private int Fill(TopicWatcher watcher, int bytes)
     {
-        var (change, taken) = (Change(bytes), 0);
-        while (watcher.Offer(change))
+        var taken = 0;
+        while (watcher.Offer(Change(bytes)))
             taken++;
         return taken;
     }

@@ -55,40 +55,13 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
         Assert.Equal(["Reset 5 "], Taken(watcher, 1));
     }
 
-    [Fact]
-    public void Each_is_told_of_its_key_or_prefix_and_one_that_fell_behind_is_ended_alone()
-    {
-        var watchers = new Watchers();
-        var lamp = new RegisterWatcher("lamp", isPrefix: false, after: null, buffer: 10);
-        var behind = new RegisterWatcher("lamp", isPrefix: false, after: null, buffer: 1);
-        var door = new RegisterWatcher("door", isPrefix: false, after: null, buffer: 10);
-        var all = new RegisterWatcher("", isPrefix: true, after: null, buffer: 10);
-        foreach (var watcher in new[] { lamp, behind, door, all })
-            watchers.Add(watcher);
-        foreach (var change in new[] { Put(1, "on"), Put(2, "off") })
-            watchers.Offer(change);
-        Assert.Equal(["Put 1 on", "Put 2 off"], Taken(lamp, 2));
-        Assert.Equal(["Put 1 on", "Put 2 off"], Taken(all, 2));
-        Assert.Equal(0, door.Events.Count);
-        Assert.Equal(["Put 1 on"], Taken(behind, 1));
-        Assert.True(behind.Events.Completion.IsCompleted);
-        Assert.Equal(3, watchers.Count);
-        door.Close();
-        watchers.TellAll(watcher => watcher.Progress(3));
-        Assert.Equal((1, 1), (lamp.Events.Count, all.Events.Count));
-        Assert.Equal(2, watchers.Count);
-        watchers.End();
-        Assert.Equal(0, watchers.Count);
-        Assert.False(lamp.Offer(Put(4, "on")));
-    }
-
     // The learner applies no command while it answers a new watcher.
     [Fact]
     public void The_learner_does_the_same_work_for_a_new_watcher_however_many_registers_there_are() =>
         Assert.Equal(BytesAllocatedForAWatcherOf(2_000), BytesAllocatedForAWatcherOf(20_000));
 
     [Fact]
-    public async Task A_watcher_gets_the_registers_first_and_then_every_change_since()
+    public void A_watcher_gets_the_registers_first_and_then_every_change_since()
     {
         var registers = Registers(2_000);
         watches.Tell(new WatchesBegin(2_000, 2_000, []));
@@ -98,43 +71,53 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
         watches.Tell(new AddWatcher(watcher, 2_000, watcher.Read(registers, 2_000)));
         // While the watcher reads 2,000 registers, as many changes may wait.
         watches.Tell(new Changes([.. Enumerable.Range(2_001, 2_000).Select(index => Put((ulong)index, "on"))]));
-        AwaitCondition(() => watcher.Events.Count == 2_001);
         // A learner that restarts reports the last change twice.
         watches.Tell(new WatchesBegin(3_999, 3_999, []));
         watches.Tell(new Changes([Put(4_000, "on")]));
         watches.Tell(new Changes([Put(4_001, "off")]));
+        Begin();
 
-        await using var events = watcher.ReadAsync(CancellationToken.None).GetAsyncEnumerator();
-        for (var i = 1; i <= 2_000; i++)
-            Assert.Equal((RegisterEventKind.Reset, 2_000UL, (ulong)i), await NextAsync());
-        Assert.Equal((RegisterEventKind.Progress, 2_000UL, 0UL), await NextAsync());
-        for (var i = 2_001UL; i <= 4_001; i++)
-            Assert.Equal((RegisterEventKind.Put, i, i), await NextAsync());
+        var events = Drain(watcher).Select(each => (each.Kind, each.Revision, each.Version)).ToList();
+        Assert.Equal(Enumerable.Range(1, 2_000).Select(i => (RegisterEventKind.Reset, 2_000UL, (ulong)i)), events[..2_000]);
+        Assert.Equal((RegisterEventKind.Progress, 2_000UL, 0UL), events[2_000]);
+        Assert.Equal(Enumerable.Range(2_001, 2_001).Select(i => (RegisterEventKind.Put, (ulong)i, (ulong)i)), events[2_001..]);
 
         // The watcher has caught up. From now on, only its buffer may wait.
-        var next = events.MoveNextAsync().AsTask();
-        watches.Tell(new Changes([Put(4_002, "on")]));
-        Assert.True(await next);
-        watches.Tell(new Changes([.. Enumerable.Range(4_003, 11).Select(index => Put((ulong)index, "on"))]));
-        watches.Tell(new Watch(new RegisterWatcher("lamp", isPrefix: false, after: null, buffer: 10)));
-        supervisor.FishForMessage(message => message is BeginWatch);
-        for (var i = 0; i < 10; i++)
-            Assert.True(await events.MoveNextAsync());
-        Assert.False(await events.MoveNextAsync());
+        watches.Tell(new Changes([.. Enumerable.Range(4_002, 11).Select(index => Put((ulong)index, "on"))]));
+        Begin();
+        Assert.Equal((10, true, 4_011UL), (Drain(watcher).Count, watcher.IsDone, watcher.ResumeAfter));
+    }
 
-        async Task<(RegisterEventKind, ulong, ulong)> NextAsync()
-        {
-            Assert.True(await events.MoveNextAsync());
-            return (events.Current.Kind, events.Current.Revision, events.Current.Version);
-        }
+    [Theory]
+    [InlineData(1, "Put 2 off,Put 3 on")]
+    [InlineData(2, "")]
+    public void After_a_snapshot_a_watcher_reads_on_if_its_history_has_no_gap(ulong wholeAfter, string expected)
+    {
+        var watcher = new RegisterWatcher("lamp", isPrefix: false, after: 1, buffer: 10);
+        watches.Tell(new Changes([Put(1, "on")]));
+        watches.Tell(new Watch(watcher));
+        watches.Tell(new WatchesBegin(4, wholeAfter, [.. new[] { Put(2, "off"), Put(3, "on") }.Where(put => put.Index > wholeAfter)]));
+        Begin();
+        Assert.Equal(expected, string.Join(',', Taken(watcher, 0)));
+        Assert.Equal(expected is "" ? 1 : null, watcher.ResumeAfter);
     }
 
     [Fact]
-    public async Task Who_waits_for_the_learner_is_ended_with_the_watches()
+    public void A_reset_is_not_older_than_what_the_caller_has_seen()
+    {
+        var watcher = Begin();
+        watcher.NotBefore = 5;
+        watches.Tell(new AddWatcher(watcher, 4, () => watcher.Reset(4, [])));
+        watches.Tell(new AddWatcher(watcher, 5, () => watcher.Reset(5, [])));
+        Assert.Equal(["Reset 5 "], Taken(watcher, 1));
+    }
+
+    [Fact]
+    public void A_watcher_that_waits_for_the_learner_ends_with_the_actor()
     {
         var watcher = Begin();
         Sys.Stop(watches);
-        await watcher.Events.Completion.WaitAsync(Eventually.Bound);
+        AwaitCondition(() => watcher.IsDone);
     }
 
     private static long BytesAllocatedForAWatcherOf(int count)
@@ -147,8 +130,7 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
         var begin = watcher.Read(registers, 0);
         var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
         begin();
-        watcher.Close();
-        Assert.Equal(count, watcher.ReadAsync(CancellationToken.None).ToBlockingEnumerable().Count(read => read.Kind == RegisterEventKind.Reset));
+        Assert.Equal(count, Drain(watcher).Count(read => read.Kind == RegisterEventKind.Reset));
         return allocated;
     }
 
@@ -175,19 +157,27 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
     {
         var watcher = new RegisterWatcher("lamp", isPrefix: false, after: null, buffer: 10);
         watches.Tell(new Watch(watcher));
-        supervisor.ExpectMsg<BeginWatch>();
+        supervisor.FishForMessage(message => (message as BeginWatch)?.Watcher == watcher);
         return watcher;
     }
 
     private List<string> Taken(RegisterWatcher watcher, int count)
     {
-        AwaitCondition(() => watcher.Events.Count >= count);
         var taken = new List<string>();
-        while (watcher.Events.TryRead(out var next))
+        AwaitCondition(() =>
         {
-            if (next.Kind != RegisterEventKind.Progress)
-                taken.Add($"{next.Kind} {next.Revision} {System.Text.Encoding.UTF8.GetString((next.Value ?? default).Span)}");
-        }
+            taken.AddRange(Drain(watcher).Where(next => next.Kind != RegisterEventKind.Progress)
+                .Select(next => $"{next.Kind} {next.Revision} {System.Text.Encoding.UTF8.GetString((next.Value ?? default).Span)}"));
+            return taken.Count >= count;
+        });
+        return taken;
+    }
+
+    private static List<RegisterEvent> Drain(RegisterWatcher watcher)
+    {
+        var taken = new List<RegisterEvent>();
+        while (watcher.TryTake(out var next))
+            taken.Add(next);
         return taken;
     }
 

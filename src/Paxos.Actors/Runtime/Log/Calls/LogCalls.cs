@@ -79,7 +79,8 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
             from => new TopicWatcher(topicOrPrefix, isPrefix, from, settings.Log.WatchBuffer, settings.Buffers.Watches), after, mode, ct);
 
     public IAsyncEnumerable<TEvent> WatchAsync<TEvent>(
-        Func<ulong?, BufferedWatcher<TEvent>> create, ulong? after, WatchMode mode, CancellationToken ct) =>
+        Func<ulong?, BufferedWatcher<TEvent>> create, ulong? after, WatchMode mode, CancellationToken ct)
+        where TEvent : class =>
         new LogWatch<TEvent>(this, group, settings.Time, create, mode).RunAsync(after, ct);
 
     public static void CheckKey(string? key)

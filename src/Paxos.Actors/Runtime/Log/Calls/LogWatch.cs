@@ -28,31 +28,47 @@ internal readonly record struct WatchMode
     public TimeSpan? Patience { get; init; }
 }
 
-/// <summary>One watch of a log of this node. It begins a new watcher whenever the last one has fallen behind.</summary>
-/// <remarks>Invariant: a reset is as fresh as a linearizable read. A local one is at least as new as what the caller has seen.</remarks>
+/// <summary>One watch of a log of this node. Whenever a watcher has ended, it begins a new one at the same place.</summary>
+/// <remarks>
+/// Invariants: the caller gets each event once and in order, however slowly it reads, and a reset only if the history lacks an event.
+/// A reset is as fresh as a linearizable read. A local one is at least as new as what the caller has seen.
+/// </remarks>
 internal sealed class LogWatch<TEvent>(
     LogCalls calls, LogGroup group, TimeProvider time, Func<ulong?, BufferedWatcher<TEvent>> create, WatchMode mode)
+    where TEvent : class
 {
     // A group may refuse a watch at once. Without a delay, the retries would keep a thread busy until the group recovers.
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+
+    // A watcher is lost if an actor on its way stops.
+    private static readonly TimeSpan LostAfter = TimeSpan.FromSeconds(5);
 
     public async IAsyncEnumerable<TEvent> RunAsync(ulong? after, [EnumeratorCancellation] CancellationToken ct)
     {
         var (from, seen, since) = (after, after ?? 0, time.GetTimestamp());
         while (true)
         {
+            ct.ThrowIfCancellationRequested();
             var watcher = create(from);
             using var ending = group.Ended.Register(() => watcher.End(Ended()));
+            using var canceling = ct.Register(watcher.Close);
             try
             {
                 if (!await TryBeginAsync(watcher, seen, since, ct).ConfigureAwait(false))
                     continue;
-                await foreach (var @event in watcher.ReadAsync(ct).ConfigureAwait(false))
+                // The number that the caller has brought may be of another cluster.
+                if (after is not null && from == after && await IsForeignAsync(watcher, seen, ct).ConfigureAwait(false))
                 {
-                    seen = Math.Max(seen, watcher.IndexOf(@event));
-                    yield return @event;
+                    (after, from, seen, since) = (null, null, 0, time.GetTimestamp());
+                    continue;
                 }
-                (from, since) = (null, time.GetTimestamp());
+                while (!watcher.IsDone)
+                {
+                    await watcher.WaitAsync().ConfigureAwait(false);
+                    while (watcher.TryTake(out var next))
+                        yield return next;
+                }
+                (from, seen, since) = (watcher.ResumeAfter, Math.Max(seen, watcher.Seen), time.GetTimestamp());
             }
             finally
             {
@@ -74,8 +90,12 @@ internal sealed class LogWatch<TEvent>(
                 : watcher.After is null ? await ReadIndexAsync(since, ct).ConfigureAwait(false)
                 : null;
             (await group.ClientAsync(ct).ConfigureAwait(false)).Tell(new Watch(watcher));
-            await watcher.WaitToReadAsync(ct).ConfigureAwait(false);
-            return true;
+            await watcher.Accepted.WaitAsync(LostAfter, time, ct).ConfigureAwait(false);
+            return watcher.Failure is { } refusal ? throw refusal : true;
+        }
+        catch (TimeoutException)
+        {
+            return false;
         }
         catch (NotAppliedException e) when (MayPass(e.Reason))
         {
@@ -83,6 +103,21 @@ internal sealed class LogWatch<TEvent>(
                 throw new NotAppliedException(e.Reason, $"{WatchMode.NotCurrent} {e.Message}");
         }
         await Task.Delay(RetryAfter, time, ct).ConfigureAwait(false);
+        return false;
+    }
+
+    // Only a quorum can tell a number of another cluster from one that this node has yet to apply. No event waits for the answer.
+    private async Task<bool> IsForeignAsync(BufferedWatcher<TEvent> watcher, ulong index, CancellationToken ct)
+    {
+        while (index > group.Board.Progress.Index && watcher.WaitAsync() is { IsCompleted: false } arrival)
+        {
+            var read = calls.AskAsync(new IndexQuestion(), isLocal: false, ct).MayBeAbandoned();
+            await Task.WhenAny(read, arrival).ConfigureAwait(false);
+            if (read.IsCompletedSuccessfully)
+                return await read.ConfigureAwait(false) < index;
+            if (!arrival.IsCompleted)
+                await Task.Delay(RetryAfter, time, ct).ConfigureAwait(false);
+        }
         return false;
     }
 

@@ -24,21 +24,12 @@ internal sealed record TopicEvent(TopicEventKind Kind, ulong Index, string Topic
 internal sealed class TopicWatcher(string topicOrPrefix, bool isPrefix, ulong? after, int buffer, SharedBuffer? memory = null)
     : BufferedWatcher<TopicEvent>(topicOrPrefix, isPrefix, after, buffer, memory)
 {
-    public override Action Read(IStateMachine machine, ulong index) => () =>
-    {
-        Begin(new TopicEvent(TopicEventKind.Reset, index, TopicOrPrefix), more: 2);
-        // With this index, the caller can go on at another node.
-        Begin(new TopicEvent(TopicEventKind.Progress, index, TopicOrPrefix), more: 2);
-    };
+    // With the index of the progress event, the caller can go on at another node.
+    public override Action Read(IStateMachine machine, ulong index) =>
+        () => Begin(index, [new TopicEvent(TopicEventKind.Reset, index, TopicOrPrefix), ToProgress(index)]);
 
-    public override bool Offer(Notified notified) =>
-        notified.Index <= After
-        || !IsAbout(notified.Topic)
-        || Add(new TopicEvent(TopicEventKind.Notification, notified.Index, notified.Topic, notified.Notification));
+    protected override TopicEvent ToEvent(ulong index, string topic, Value notification, bool isLast) =>
+        new(TopicEventKind.Notification, index, topic, notification) { IsLast = isLast };
 
-    public override bool Progress(ulong index) => index < After || Add(new TopicEvent(TopicEventKind.Progress, index, TopicOrPrefix));
-
-    public override ulong IndexOf(TopicEvent item) => item.Index;
-
-    protected override int ValueBytesOf(TopicEvent item) => item.Notification.Bytes.Length;
+    protected override TopicEvent ToProgress(ulong index) => new(TopicEventKind.Progress, index, TopicOrPrefix);
 }

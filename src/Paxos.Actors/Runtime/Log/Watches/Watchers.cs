@@ -2,64 +2,134 @@ using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
 
-/// <summary>The watchers of one group. A notification costs nothing for the watchers of other topics.</summary>
+/// <summary>The watchers of one group, in a radix tree of their topics and prefixes.</summary>
+/// <remarks>Invariant: a command reaches only the watchers of its topics, and visits only the branches that lead to them.</remarks>
 internal sealed class Watchers
 {
-    private readonly Dictionary<string, List<Watcher>> byTopic = new(StringComparer.Ordinal);
-    private readonly List<Watcher> ofPrefixes = [];
+    private readonly Branch root = new("");
+    private readonly Dictionary<Watcher, (Branch Branch, LinkedListNode<Watcher> Node)> places = [];
+    private readonly List<Watcher> ended = [];
 
-    public int Count { get; private set; }
+    public int Count => places.Count;
+
+    public IEnumerable<Watcher> All => places.Keys;
 
     public void Add(Watcher watcher)
     {
-        Count++;
-        if (watcher.IsPrefix)
-            ofPrefixes.Add(watcher);
-        else if (byTopic.TryGetValue(watcher.TopicOrPrefix, out var others))
-            others.Add(watcher);
-        else
-            byTopic.Add(watcher.TopicOrPrefix, [watcher]);
+        var (path, branch) = (watcher.TopicOrPrefix, root);
+        while (branch.Path.Length < path.Length)
+        {
+            var child = branch.Toward(path) ?? branch.Adopt(new Branch(path));
+            var common = child.Path.AsSpan().CommonPrefixLength(path);
+            branch = common == child.Path.Length ? child : branch.Adopt(new Branch(path[..common]));
+            if (branch != child)
+                branch.Adopt(child);
+        }
+        var others = watcher.IsPrefix ? branch.OfPrefix ??= [] : branch.OfTopic ??= [];
+        places.Add(watcher, (branch, others.AddLast(watcher)));
     }
 
-    public void Offer(Notified notified)
+    public void Remove(Watcher watcher)
     {
-        Func<Watcher, bool> offer = watcher => watcher.Offer(notified);
-        if (notified.Set?.Count > byTopic.Count)
-        {
-            TellAll(offer);
+        if (!places.Remove(watcher, out var place))
             return;
-        }
-        foreach (var (topic, _) in notified.Set?.About() ?? [(notified.Topic, default)])
+        place.Node.List!.Remove(place.Node);
+        for (var branch = place.Branch; branch is { IsNeeded: false, Parent: { } parent }; branch = parent)
         {
-            if (byTopic.TryGetValue(topic, out var watchers))
-                TellOf(topic, watchers, offer);
+            parent.Children!.Remove(branch.Path[parent.Path.Length]);
+            if (branch.Children?.Values.SingleOrDefault() is { } only)
+                parent.Adopt(only);
         }
-        Tell(ofPrefixes, offer);
     }
 
-    /// <param name="tell">Returns false if the watcher has fallen behind, which ends it.</param>
-    public void TellAll(Func<Watcher, bool> tell)
+    /// <summary>Offers a command to the watchers of its topics, and removes those that end.</summary>
+    public void Offer(Notified command)
     {
-        // .NET allows removing entries from a dictionary while it is enumerated.
-        foreach (var (topic, watchers) in byTopic)
-            TellOf(topic, watchers, tell);
-        Tell(ofPrefixes, tell);
+        if (command.Set is not { } set)
+        {
+            OfferAlong(command.Topic, command);
+        }
+        else if (set.Count > INotificationSet.MaxEager)
+        {
+            OfferLarge(set, command);
+        }
+        else
+        {
+            // A watcher ignores a command that it has got for another topic.
+            foreach (var (topic, _) in set.About())
+                OfferAlong(topic, command);
+        }
+        foreach (var watcher in ended)
+            Remove(watcher);
+        ended.Clear();
     }
 
-    public void End() => TellAll(_ => false);
-
-    private void TellOf(string topic, List<Watcher> watchers, Func<Watcher, bool> tell)
+    /// <summary>Ends and removes all watchers. They have everything up to the index.</summary>
+    public void Pause(ulong through)
     {
-        Tell(watchers, tell);
-        if (watchers.Count == 0)
-            byTopic.Remove(topic);
+        foreach (var watcher in All.ToArray())
+        {
+            watcher.Pause(through);
+            Remove(watcher);
+        }
     }
 
-    private void Tell(List<Watcher> watchers, Func<Watcher, bool> tell) => Count -= watchers.RemoveAll(watcher =>
+    private void OfferAlong(string topic, Notified command)
     {
-        if (!watcher.IsClosed && tell(watcher))
-            return false;
-        watcher.End();
-        return true;
-    });
+        for (var at = root; at is not null && topic.StartsWith(at.Path, StringComparison.Ordinal); at = at.Toward(topic))
+        {
+            OfferTo(at.OfPrefix, command);
+            if (at.Path.Length == topic.Length)
+                OfferTo(at.OfTopic, command);
+        }
+    }
+
+    // A set may have millions of topics, so the tree asks the set.
+    private void OfferLarge(INotificationSet set, Notified command)
+    {
+        for (var open = new Stack<Branch>([root]); open.TryPop(out var branch);)
+        {
+            if (!set.About(branch.Path).Any())
+                continue;
+            OfferTo(branch.OfPrefix, command);
+            if (branch.OfTopic?.Count > 0 && set.About(branch.Path, isPrefix: false).Any())
+                OfferTo(branch.OfTopic, command);
+            foreach (var child in branch.Children?.Values ?? Enumerable.Empty<Branch>())
+                open.Push(child);
+        }
+    }
+
+    private void OfferTo(LinkedList<Watcher>? watchers, Notified command)
+    {
+        for (var node = watchers?.First; node is not null; node = node.Next)
+        {
+            if (!node.Value.Offer(command))
+                ended.Add(node.Value);
+        }
+    }
+
+    /// <param name="path">All topics and prefixes at and below this branch begin with it.</param>
+    private sealed class Branch(string path)
+    {
+        public string Path => path;
+
+        public Branch? Parent { get; private set; }
+
+        /// <summary>By the character that follows the path.</summary>
+        public Dictionary<char, Branch>? Children { get; private set; }
+
+        public LinkedList<Watcher>? OfTopic { get; set; }
+
+        public LinkedList<Watcher>? OfPrefix { get; set; }
+
+        public bool IsNeeded => OfTopic?.Count > 0 || OfPrefix?.Count > 0 || Children?.Count > 1;
+
+        public Branch? Toward(string topic) => topic.Length > path.Length ? Children?.GetValueOrDefault(topic[path.Length]) : null;
+
+        public Branch Adopt(Branch child)
+        {
+            child.Parent = this;
+            return (Children ??= [])[child.Path[path.Length]] = child;
+        }
+    }
 }

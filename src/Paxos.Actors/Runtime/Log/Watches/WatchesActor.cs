@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Settings;
 using Paxos.Protocol.Log;
@@ -26,32 +27,38 @@ internal sealed record AskProgress : INoSerializationVerificationNeeded
 
 internal sealed record ProgressHere(ulong Index) : INoSerializationVerificationNeeded;
 
-/// <summary>Passes the learner's notifications to the watchers, and keeps the latest ones for new watches.</summary>
-/// <param name="maxBytes">This group's share of the memory for the history.</param>
-/// <param name="memory">Limits the bytes that wait for all watchers of the node. Null: there is no such limit.</param>
-internal sealed class WatchesActor(LogSection settings, long maxBytes, SharedBuffer? memory) : UntypedActor, IWithTimers
+/// <summary>Passes the learner's notifications to the watchers, and keeps the latest ones for watchers that are behind.</summary>
+internal sealed class WatchesActor : UntypedActor, IWithTimers
 {
-    // The objects of a notification in the history.
-    private const int ItemBytes = 128;
-
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(200);
 
+    private readonly LogSection settings;
+    private readonly WatchHistory history;
+    private readonly HistorySearch search;
+    private readonly WatchPins pins;
     private readonly Watchers watchers = new();
-    private readonly WatchPins pins = new(memory);
 
+    // They wait for the state of their reset.
     private readonly HashSet<Watcher> waiting = [];
-    private readonly Queue<Notified> history = new();
-    private long historyBytes;
 
-    // The history has all notifications after "wholeAfter". The watchers have all notifications up to "through".
-    private ulong wholeAfter;
+    // The watchers have all notifications up to this index.
     private ulong through;
+
+    /// <param name="maxBytes">This group's share of the memory for the history.</param>
+    /// <param name="memory">Limits the bytes that wait for all watchers of the node. Null: there is no such limit.</param>
+    public WatchesActor(LogSection settings, long maxBytes, SharedBuffer? memory)
+    {
+        this.settings = settings;
+        history = new WatchHistory(new HistoryLimits(settings.WatchHistoryEvents, settings.WatchHistoryBytes, maxBytes));
+        search = new HistorySearch(history);
+        pins = new WatchPins(memory);
+    }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PostStop()
     {
-        watchers.End();
+        watchers.Pause(through);
         pins.Close();
         foreach (var watcher in waiting)
             watcher.End();
@@ -62,7 +69,7 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes, SharedBuf
         switch (message)
         {
             case WatchesBegin begin:
-                OnBegin(begin.Index);
+                OnBegin(begin);
                 break;
             case Changes changes:
                 OnChanges(changes.Items);
@@ -73,6 +80,11 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes, SharedBuf
             case Watch watch:
                 OnWatch(watch.Watcher);
                 break;
+            case Unwatch closed:
+                waiting.Remove(closed.Watcher);
+                watchers.Remove(closed.Watcher);
+                pins.Trim(history.WholeAfter);
+                break;
             case AddWatcher add:
                 OnAnswer(add);
                 break;
@@ -80,91 +92,79 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes, SharedBuf
                 Ask(again.Watcher);
                 break;
             case AskProgress when watchers.Count == 0:
-                pins.Trim();
                 Timers.Cancel(AskProgress.Instance);
                 break;
             case AskProgress:
-                pins.Trim();
+                pins.Trim(history.WholeAfter);
                 Context.Parent.Tell(message);
                 break;
             // A restarted learner first applies commands whose notifications the watchers already have.
             case ProgressHere progress when progress.Index >= through:
-                watchers.TellAll(watcher => watcher.Progress(progress.Index));
+                through = progress.Index;
+                foreach (var watcher in watchers.All)
+                    watcher.Progress(through);
                 break;
         }
     }
 
-    private void OnBegin(ulong index)
+    private void OnBegin(WatchesBegin begin)
     {
         // Requests to the previous learner may be lost.
-        foreach (var watcher in waiting.ToArray())
+        foreach (var watcher in waiting)
             Ask(watcher);
-        // After a restart, the learner repeats notifications, and OnChanges skips them.
-        if (index <= through && through > 0)
-            return;
-        // The notifications of skipped commands are lost, so all watches must begin again.
-        watchers.End();
-        history.Clear();
-        historyBytes = 0;
-        wholeAfter = through = index;
+        // There is a gap before the learner's history, so each watch finds out whether it has missed something.
+        if (begin.WholeAfter > through)
+        {
+            watchers.Pause(through);
+            history.Reset(begin.WholeAfter, []);
+        }
+        OnChanges(begin.Items);
+        through = Math.Max(through, begin.Index);
     }
 
+    // All notifications of one index arrive in the same message. A restarted learner repeats some.
     private void OnChanges(IReadOnlyList<Notified> items)
     {
-        // All notifications of one index arrive in the same message.
-        var before = through;
-        foreach (var item in items)
+        var position = history.Count;
+        for (var i = 0; i < items.Count; i++)
         {
-            if (item.Index <= before)
+            if (items[i].Index <= through)
                 continue;
-            through = item.Index;
-            history.Enqueue(item);
-            historyBytes += SizeOf(item);
-            pins.OnChange(ItemBytes + SizeOf(item));
-            if (watchers.Count > 0)
-                watchers.Offer(item);
+            history.Add(items[i]);
+            pins.OnChange(items[i].Index, WatchHistory.ItemBytes + WatchHistory.SizeOf(items[i]));
         }
-        pins.Trim();
-        while (history.Count > settings.WatchHistoryEvents
-            || historyBytes > settings.WatchHistoryBytes
-            || historyBytes + ((long)history.Count * ItemBytes) > maxBytes)
-        {
-            var oldest = history.Dequeue();
-            historyBytes -= SizeOf(oldest);
-            wholeAfter = oldest.Index;
-        }
+        if (position < history.Count)
+            through = history[^1].Index;
+        while (watchers.Count > 0 && position < history.Count)
+            watchers.Offer(search.TakeCommand(ref position));
+        history.Trim();
+        search.Trim();
+        pins.Trim(history.WholeAfter);
     }
-
-    public static long SizeOf(Notified notified) =>
-        notified.Set?.SizeBytes ?? (notified.Topic.Length * sizeof(char)) + notified.Notification.Bytes.Length;
 
     private void OnWatch(Watcher watcher)
     {
-        watcher.Pins = pins;
-        if (watcher.After is not { } after || after < wholeAfter)
-        {
-            if (watcher.NotBefore is null)
-                watcher.End();
-            else
-                waiting.Add(watcher);
-            Ask(watcher);
+        var self = Self;
+        if (!watcher.Accept(pins, onClosed: () => self.Tell(new Unwatch(watcher), ActorRefs.NoSender)))
             return;
-        }
-        foreach (var item in history)
+        if (watcher.After is { } after && after >= history.WholeAfter)
         {
-            if (item.Index > after && !watcher.Offer(item))
-            {
-                watcher.End();
-                return;
-            }
+            if (search.CommandsOf(watcher, after).All(watcher.Offer))
+                Add(watcher);
         }
-        Add(watcher);
+        else if (watcher.NotBefore is null)
+        {
+            watcher.End();
+        }
+        else
+        {
+            waiting.Add(watcher);
+            Ask(watcher);
+        }
     }
 
     private void Ask(Watcher watcher)
     {
-        if (watcher.IsClosed)
-            waiting.Remove(watcher);
         if (waiting.Contains(watcher))
             Context.Parent.Tell(new BeginWatch(watcher));
     }
@@ -192,6 +192,8 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes, SharedBuf
     }
 
     private sealed record AskAgain(Watcher Watcher) : INoSerializationVerificationNeeded;
+
+    private sealed record Unwatch(Watcher Watcher) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     public static Props Props(LogSection settings, long maxBytes = long.MaxValue, SharedBuffer? memory = null) =>
         LocalProps.Create(() => new WatchesActor(settings, maxBytes, memory));
