@@ -24,10 +24,9 @@ internal interface IAppObserver
     /// <param name="certainFor">The lease lasts this much longer even without any renewal.</param>
     void OnExpirable(string name, TimeSpan certainFor, Action expire);
 
-    /// <summary>Returns the events for the app. A fault may end them, or replace some of them with a reset.</summary>
-    /// <param name="mayEnd">True if a reader that is too slow can end this watch. Other watches get a reset instead.</param>
+    /// <summary>Returns the events for the app. A fault may replace some of them with a reset.</summary>
     /// <param name="reopen">Begins the same watch again, with a reset.</param>
-    IAsyncEnumerable<T> OnWatch<T>(string name, bool mayEnd, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen);
+    IAsyncEnumerable<T> OnWatch<T>(string name, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen);
 
     void OnSessionOpened(TimeSpan timeout, CancellationToken ended);
 

@@ -33,7 +33,7 @@ public enum FaultKinds
     /// </summary>
     All = Crash | PowerLoss | Stop | Pause | Partition | MessageLoss | SlowDisk,
 
-    /// <summary>A process refuses calls as overloaded, and a member ends prefix watches. <see cref="All"/> does not include it.</summary>
+    /// <summary>A process refuses calls as overloaded. <see cref="All"/> does not include it.</summary>
     Overload = 128,
 
     /// <summary>The cluster refuses commands that would grow its state. <see cref="All"/> does not include it.</summary>

@@ -142,7 +142,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     {
         CheckWatched(keyOrPrefix, isPrefix);
         var events = calls.WatchAsync(keyOrPrefix, isPrefix, after, mode, ct);
-        return Observer?.OnWatch(keyOrPrefix, mayEnd: isPrefix && Context.IsMember, events, Reopen) ?? events;
+        return Observer?.OnWatch(keyOrPrefix, events, Reopen) ?? events;
 
         IAsyncEnumerable<RegisterEvent> Reopen() => calls.WatchAsync(keyOrPrefix, isPrefix, after: null, mode, ct);
     }

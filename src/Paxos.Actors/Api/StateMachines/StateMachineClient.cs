@@ -79,7 +79,7 @@ internal class StateMachineClient<TCommand, TResult>(
     private IAsyncEnumerable<TopicEvent> StreamAsync(string topic, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct)
     {
         var events = calls.WatchAsync(topic, isPrefix, after, ct, mode);
-        return calls.Sessions.Platform.Observer?.OnWatch(topic, mayEnd: false, events, Reopen) ?? events;
+        return calls.Sessions.Platform.Observer?.OnWatch(topic, events, Reopen) ?? events;
 
         IAsyncEnumerable<TopicEvent> Reopen() => calls.WatchAsync(topic, isPrefix, after: null, ct, mode);
     }

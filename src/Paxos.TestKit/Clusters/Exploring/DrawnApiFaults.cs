@@ -42,7 +42,7 @@ internal sealed class DrawnApiFaults(RandomKind[] kinds, TimeSpan end, FaultTarg
     private static bool Fits(RandomKind kind, Moment moment) => (kind, moment) is (RandomKind.WatchReset, Moment.Changed)
         or (RandomKind.LostAnswer, Moment.Answered)
         or (RandomKind.LostWrite or RandomKind.RefusedWrite, Moment.Sending)
-        or (RandomKind.Overload, Moment.CallSent or Moment.Read or Moment.Changed)
+        or (RandomKind.Overload, Moment.CallSent or Moment.Read)
         or (RandomKind.FullQuota, Moment.CallSent);
 
     // Drawn at the first use, so that a kind does not change the runs of an app without its feature.

@@ -8,15 +8,18 @@ using Paxos.TestKit.Runtime;
 namespace Paxos.TestKit.Clusters;
 
 /// <summary>
-/// Passes the events of one watch to the app. A fault lets the watch fall behind at a change. As in <see cref="LogWatch{TEvent}"/>, a new
-/// watch then takes its place, so the reset comes from the node.
+/// Passes the events of one watch to the app. A fault lets the watch miss a change, as if the history no longer had it. A new watch then
+/// takes its place, so the reset comes from the node. The app's positions are made from these events, so they hold across the reset.
 /// </summary>
-internal sealed class ObservedWatch<T>(string name, bool mayEnd, VirtualProcess process, ProcessObserver observer, ApiFaults faults)
+internal sealed class ObservedWatch<T>(string name, VirtualProcess process, ProcessObserver observer, ApiFaults faults)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     // The last event that the app has got or missed.
     private Item? last;
+
+    // True from a missed change to the end of its reset.
+    private bool isInjecting;
 
     public async IAsyncEnumerable<T> ReadAsync(
         IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen, [EnumeratorCancellation] CancellationToken ct = default)
@@ -39,8 +42,8 @@ internal sealed class ObservedWatch<T>(string name, bool mayEnd, VirtualProcess 
 
     private static Item ItemOf(T next) => next switch
     {
-        RegisterEvent { Kind: RegisterEventKind.Put } it => new(it.Revision, Change: $"write '{it.Key}'", HasMore: it.HasMore),
-        RegisterEvent { Kind: RegisterEventKind.Delete } it => new(it.Revision, Change: $"delete '{it.Key}'", HasMore: it.HasMore),
+        RegisterEvent { Kind: RegisterEventKind.Put } it => new(it.Version, Change: $"write '{it.Key}'"),
+        RegisterEvent { Kind: RegisterEventKind.Delete } it => new(it.Version, Change: $"delete '{it.Key}'"),
         RegisterEvent it => new(it.Revision, IsReset: it.Kind == RegisterEventKind.Reset),
         TopicEvent { Kind: TopicEventKind.Notification } it => new(it.Index, Change: $"notify '{it.Topic}'"),
         TopicEvent it => new(it.Index, IsReset: it.Kind == TopicEventKind.Reset),
@@ -63,13 +66,16 @@ internal sealed class ObservedWatch<T>(string name, bool mayEnd, VirtualProcess 
             }
             faults.PendingResets.Remove(this);
             (var previous, last) = (last, next);
+            isInjecting &= next.IsReset;
+            if (isInjecting)
+                faults.InjectedResets.Add((name, process, next.Revision));
             // All rows of one reset are equal items.
             if (next.IsReset && previous is not null && previous != next)
             {
                 observer.Count(ApiEvent.WatchReset);
                 observer.Tell($"watch '{name}' → reset at the revision {next.Revision}", isNotable: true);
             }
-            var beginsRevision = previous is null || (!previous.HasMore && (next.HasMore || next.Revision > previous.Revision));
+            var beginsRevision = previous is null || next.Revision > previous.Revision;
             return next.Change is null || !beginsRevision || !await MissesAsync(next.Change, ct).ConfigureAwait(false);
         }
         catch (PaxosException e)
@@ -84,17 +90,15 @@ internal sealed class ObservedWatch<T>(string name, bool mayEnd, VirtualProcess 
     {
         if (observer.Offer(Moment.Changed, change))
             await observer.ResumedAsync().ConfigureAwait(false);
-        if (mayEnd && observer.RefusesCall())
-            throw new NotAppliedException(NotAppliedReason.Overloaded, "The watch has ended, because it was read too slowly. Watch again.");
         if (faults.EndOf(RandomKind.WatchReset, process) is not { } end)
             return false;
-        faults.PendingResets[this] = process;
-        observer.Tell($"watch '{name}' falls behind, and misses: {change}", isNotable: true);
+        (faults.PendingResets[this], isInjecting) = (process, true);
+        observer.Tell($"watch '{name}' falls behind the history, and misses: {change}", isNotable: true);
         await end.WaitAsync(ct).ConfigureAwait(false);
         await observer.ResumedAsync().ConfigureAwait(false);
         return true;
     }
 
     /// <param name="Change">Null for a reset or a progress event.</param>
-    private sealed record Item(ulong Revision, string? Change = null, bool IsReset = false, bool HasMore = false);
+    private sealed record Item(ulong Revision, string? Change = null, bool IsReset = false);
 }

@@ -100,11 +100,11 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
             facts.Count(CoveredEvent.LeaderChange);
     }
 
-    public IAsyncEnumerable<T> OnWatch<T>(string name, bool mayEnd, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen)
+    public IAsyncEnumerable<T> OnWatch<T>(string name, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen)
     {
         run.ApiEvents.TryAdd(ApiEvent.WatchReset, 0);
         run.ApiEvents.TryAdd(ApiEvent.EndedWatch, 0);
-        return new ObservedWatch<T>(name, mayEnd, process, this, facts.ApiFaults).ReadAsync(events, reopen);
+        return new ObservedWatch<T>(name, process, this, facts.ApiFaults).ReadAsync(events, reopen);
     }
 
     public void OnSessionOpened(TimeSpan timeout, CancellationToken ended)

@@ -22,7 +22,7 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
     [Theory]
     [Trait("Tier", "nightly")]
     [InlineData("watch", FaultKinds.All, "watch resets,ended watches,unknown outcomes,calls without a quorum,leader changes,restarts")]
-    [InlineData("watch", WithLimits, "ended watches,overloaded calls,calls over the quota")]
+    [InlineData("watch", WithLimits, "overloaded calls,calls over the quota")]
     [InlineData("session", FaultKinds.All, "expired sessions")]
     [InlineData("lock", FaultKinds.All, "expired locks,stale tokens,regained locks")]
     public async Task Each_event_of_a_feature_occurs_in_a_quarter_of_the_seeds(string feature, FaultKinds kinds, string events)
@@ -38,7 +38,7 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
 
     [Theory]
     [Trait("Tier", "ci")]
-    [InlineData(FaultKinds.Overload, @"resets: 0, ended watches: [1-9]\d*, overloaded calls: \d+\.$")]
+    [InlineData(FaultKinds.Overload, @"resets: 0, ended watches: 0, overloaded calls: \d+\.$")]
     [InlineData(FaultKinds.FullQuota, @"resets: 0, ended watches: 0, calls over the quota: \d+\.$")]
     [InlineData(FaultKinds.SlowDisk, @"resets: 0, ended watches: 0\.$")]
     public async Task Fewer_kinds_cause_only_their_own_events(FaultKinds kinds, string counts) =>
@@ -48,8 +48,13 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
     [Trait("Tier", "ci")]
     public async Task The_listed_faults_repeat_their_run()
     {
-        var (drawn, options) = (new SpecRun(), new RunOptions(Seed: 2, 600 * Second));
-        await drawn.RunAsync(options, () => ExploreAsync("watch", WithLimits, seconds: 8));
+        var (drawn, options) = (new SpecRun(), new RunOptions(Seed: 0, 600 * Second));
+        // Few seeds have a fault at the second of two like events, and most changes of the nodes change what a seed does.
+        while (options.Seed < Seeds && !drawn.Faults.Exists(fault => fault is { Kind: RandomKind.WatchReset, Ordinal: > 0 }))
+        {
+            (drawn, options) = (new SpecRun(), options with { Seed = options.Seed + 1 });
+            await drawn.RunAsync(options, () => ExploreAsync("watch", WithLimits, seconds: 8));
+        }
         var given = new SpecRun { Given = RandomFault.Parse(RandomFault.Format(drawn.Faults)) };
         await given.RunAsync(options, () => ExploreAsync("watch", WithLimits, seconds: 8));
 
