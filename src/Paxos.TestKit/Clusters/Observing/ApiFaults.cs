@@ -10,7 +10,7 @@ internal sealed class ApiFaults
     /// <summary>The watches that have missed a change and wait for their reset, with their processes.</summary>
     public Dictionary<object, VirtualProcess> PendingResets { get; } = [];
 
-    /// <summary>The resets that a fault has caused although the history had the missed change, so that a spec can tell them apart.</summary>
+    /// <summary>The resets that a fault has caused within the history, so that a spec can tell them apart.</summary>
     public HashSet<(string Watch, VirtualProcess Process, ulong Revision)> InjectedResets { get; } = [];
 
     public bool HasPendingResets => PendingResets.Values.Any(process => !process.IsDead && !process.IsPaused);
