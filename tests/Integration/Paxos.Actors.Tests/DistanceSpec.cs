@@ -61,7 +61,7 @@ public sealed class DistanceSpec
         await using var cluster = await Simulated.StartAsync($$"""
             paxos.protocol = {{protocol}}
             paxos.log { page-bytes = {{PageBytes}}, snapshot-chunk-bytes = {{PageBytes}}, window = 1 }
-            paxos.log { snapshot-every-slots = {{(what == "snapshot" ? 40 : 10_000)}}, retain-slots = 1 }
+            paxos.log { snapshot-every-slots = {{(what == "snapshot" ? 40 : 10_000)}}, retain-slots = 1, watch-history-events = 1 }
             """);
         var leader = await cluster.LeaderAsync();
         var away = cluster.Others(leader)[0];

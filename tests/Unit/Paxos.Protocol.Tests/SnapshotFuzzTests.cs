@@ -32,6 +32,26 @@ public sealed class SnapshotFuzzTests
     }
 
     [Fact]
+    public void Bytes_are_a_replica_with_a_history_or_are_refused()
+    {
+        var limits = new HistoryLimits(100, long.MaxValue);
+        var written = new ReplicaRig(history: limits);
+        written.At(10, new Command.UseRules(LogRules.Newest), new Command.Open(9));
+        written.At(20, [.. Enumerable.Range(1, 8).Select(i => ReplicaRig.Write(2, (ulong)i, $"key/{i}", acknowledged: (ulong)i - 1))]);
+        var deletion = new Command.Keyed("key", new RegisterCommand.DeletePrefix("key/").Encode());
+        written.Replica.Apply(3, ReplicaRig.Batch(30, deletion), new Effects());
+        Assert.Equal(9, written.Replica.History.Items.Length);
+
+        Check([written.Snapshot(withHistory: true)], snapshot =>
+        {
+            var read = new ReplicaRig(history: limits);
+            using var stream = new MemoryStream(snapshot);
+            read.Replica.Restore(stream);
+            return read.Snapshot(withHistory: true);
+        });
+    }
+
+    [Fact]
     public void Bytes_are_registers_or_are_refused()
     {
         var written = new ReplicaRig();

@@ -91,7 +91,10 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
         }
     }
 
-    public Replica NewReplica() => new(log.NewMachine(), AssumedSettings)
+    public HistoryLimits HistoryLimits =>
+        new(Settings.WatchHistoryEvents, Settings.WatchHistoryBytes, Group.Node.Board.Memory.HistoryBytes);
+
+    public Replica NewReplica() => new(log.NewMachine(), AssumedSettings, HistoryLimits)
     {
         SkipsUndecodableThrough = Settings.SkipsUndecodableThrough.GetValueOrDefault(log.Group),
     };

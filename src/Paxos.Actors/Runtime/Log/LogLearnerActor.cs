@@ -111,7 +111,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
 
     private void Start()
     {
-        SnapshotStore.WarmUp(replica.Freeze);
+        SnapshotStore.WarmUp(replica.FreezeWithHistory);
         var slot = snapshots.Start(effects);
         repair.OnLoaded(slot);
         store.Notices.ForgetFailedWrite();
@@ -120,8 +120,14 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             logger.Info("Group {0} goes on from the snapshot of slot {1}.", log.Group.Group, slot);
         if (InForce is { } inForce)
             Context.Parent.Tell(Applied(inForce.Configuration, inForce.Slot));
-        watches.Tell(new WatchesBegin(replica.Index, replica.Index, []));
+        BeginWatches();
         CarryOut(isRestored: slot > 0);
+    }
+
+    private void BeginWatches()
+    {
+        var (wholeAfter, items) = replica.History;
+        watches.Tell(new WatchesBegin(replica.Index, wholeAfter, items));
     }
 
     protected override void PostStop()
@@ -287,8 +293,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             client.Tell(new AppliedHere(learner.AppliedThrough, completed.Count > 0 ? completed.ToArray() : [], isRestored));
         if (notified.Count > 0)
             watches.Tell(new Changes(notified.ToArray()));
-        else if (isRestored)
-            watches.Tell(new WatchesBegin(replica.Index, replica.Index, []));
         pace.OnSent(client, watches);
         var applied = learner.AppliedThrough;
         for (var next = Math.Max(log.Board.Applied, applied - Math.Min(applied, MaxTimed)) + 1; next <= applied; next++)
@@ -415,6 +419,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             return false;
         OnSnapshotDurable(replica.AppliedSlot);
         report.OnRestored();
+        BeginWatches();
         logger.Info("Group {0} was restored from another node's snapshot of slot {1}.", log.Group.Group, replica.AppliedSlot);
         return true;
     }

@@ -4,7 +4,7 @@ namespace Paxos.Protocol.Log;
 /// Says how an entry or a snapshot under these <see cref="LogRules"/> behaves. No answer may ever change, because logs, snapshots and
 /// backups hold entries of every number.
 /// </summary>
-/// <remarks>Rules 3, 8, 9, 12 and 13 have no question, because replicas apply entries as under the rules before them.</remarks>
+/// <remarks>Rules 3, 8, 9 and 12 have no question, because replicas apply entries as under the rules before them.</remarks>
 internal readonly record struct EntryRules(ulong Number)
 {
     /// <summary>The highest number under which the log does not name its settings.</summary>
@@ -60,4 +60,7 @@ internal readonly record struct EntryRules(ulong Number)
 
     /// <summary>Replicas apply one copy of a command with an <see cref="Origin"/>, and snapshots record the results.</summary>
     public bool AppsNumberWrites => Number >= 11;
+
+    /// <summary>A snapshot may carry the <see cref="WatchHistory"/>. Releases without these rules could not read it.</summary>
+    public bool SnapshotsCarryHistory => Number >= 13;
 }

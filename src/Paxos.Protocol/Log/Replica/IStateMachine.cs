@@ -19,9 +19,7 @@ internal interface IOutput
     /// <summary>Sets the command's result, which every retry gets too.</summary>
     void Result(Value result);
 
-    /// <summary>
-    /// Sends a notification to everyone who watches the topic. A node that was restored from a snapshot lacks the earlier ones.
-    /// </summary>
+    /// <summary>Sends a notification to everyone who watches the topic. The <see cref="WatchHistory"/> keeps the latest ones.</summary>
     void Notify(string topic, Value notification);
 
     /// <summary>Sends notifications that belong together.</summary>

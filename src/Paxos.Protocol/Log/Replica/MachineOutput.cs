@@ -1,7 +1,7 @@
 namespace Paxos.Protocol.Log;
 
-/// <summary>Takes the result and the notifications of one call of the state machine, and adds the notifications to the digest.</summary>
-internal sealed class MachineOutput(RunningDigest digest) : IOutput
+/// <summary>Takes the result and the notifications of one call of the state machine, and records the notifications.</summary>
+internal sealed class MachineOutput(RunningDigest digest, WatchHistory history) : IOutput
 {
     private ulong index;
     private Effects? effects;
@@ -21,7 +21,7 @@ internal sealed class MachineOutput(RunningDigest digest) : IOutput
     {
         digest.Mix(topic);
         digest.Mix(notification.Bytes.Span);
-        effects?.Tell(new Notified(index, topic, notification));
+        Tell(new Notified(index, topic, notification));
     }
 
     public void Notify(INotificationSet set)
@@ -34,6 +34,13 @@ internal sealed class MachineOutput(RunningDigest digest) : IOutput
             digest.Mix(topic);
             digest.Mix(notification.Bytes.Span);
         }
-        effects?.Tell(new Notified(index, "", default) { Set = set });
+        Tell(new Notified(index, "", default) { Set = set });
+    }
+
+    private void Tell(Notified notified)
+    {
+        effects?.Tell(notified);
+        history.Add(notified);
+        history.Trim();
     }
 }

@@ -23,6 +23,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     private readonly RunningDigest digest;
     private readonly MachineOutput output;
     private readonly StateHashes hashes;
+    private readonly WatchHistory history;
     private readonly List<InForce> configurations = [];
     private readonly Queue<(ulong Slot, Exception Cause)> failures = new();
 
@@ -39,20 +40,22 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     private Succession succession;
     private EntryRules rules;
 
-    public Replica(IStateMachine machine, LogSettings assumed)
-        : this(machine, new ReplicatedSettings(assumed, machine.Settings))
+    public Replica(IStateMachine machine, LogSettings assumed, HistoryLimits historyLimits = default)
+        : this(machine, new ReplicatedSettings(assumed, machine.Settings), historyLimits)
     {
     }
 
     /// <param name="assumed">The settings until the log names others, see <see cref="EntryRules.SettingsAreReplicated"/>.</param>
-    public Replica(IStateMachine machine, ReplicatedSettings assumed)
+    /// <param name="historyLimits">By default, the replica keeps no notifications.</param>
+    public Replica(IStateMachine machine, ReplicatedSettings assumed, HistoryLimits historyLimits = default)
     {
         this.machine = machine;
         sessions = new Sessions(assumed.Log);
         keys = new IdempotencyKeys(assumed.Log);
         exactlyOnce = new ExactlyOnce(sessions, keys, apps, generations, this);
         digest = new RunningDigest(assumed.Log.DigestInterval);
-        output = new MachineOutput(digest);
+        history = new WatchHistory(historyLimits);
+        output = new MachineOutput(digest, history);
         hashes = new StateHashes(machine);
         Use(assumed);
     }
@@ -88,6 +91,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
 
     /// <summary>The last exceptions of the state machine, the oldest first. They are not part of the replicated state.</summary>
     public IReadOnlyCollection<(ulong Slot, Exception Cause)> Failures => failures;
+
+    /// <summary>A copy of the list of the latest notifications. They are not part of the replicated state.</summary>
+    public FrozenHistory History => new(history.WholeAfter, history.ToArray());
 
     /// <inheritdoc cref="StateHashes.Failure"/>
     public Exception? HashFailure => hashes.Failure;
@@ -175,7 +181,15 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     }
 
     /// <summary>Returns a view of the current state. Any thread may write it later, while this replica applies more entries.</summary>
-    public ISnapshotView Freeze() => new ReplicaSnapshot(
+    /// <remarks>It has no <see cref="History"/>, so equal replicas write equal bytes, and a backup has no deleted values.</remarks>
+    public ISnapshotView Freeze() => Freeze(carried: null);
+
+    /// <summary>Like <see cref="Freeze()"/>, but with the <see cref="History"/> if the rules allow it.</summary>
+    public ISnapshotView FreezeWithHistory() => Freeze(rules.SnapshotsCarryHistory ? History : null);
+
+    ISnapshotView ISnapshotSource.Freeze() => FreezeWithHistory();
+
+    private ReplicaSnapshot Freeze(FrozenHistory? carried) => new(
         new ReplicaState(AppliedSlot, rules, Ballot, TimeMs, commands, Index, [.. configurations], Digest, [.. digest.Marks])
         {
             Succession = succession,
@@ -187,6 +201,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
             ForgottenWrites = apps.Forgotten,
             StateHash = hashes.Compute(),
         },
+        carried,
         sessions.Freeze(),
         keys.Freeze(),
         apps.Freeze(),
@@ -201,7 +216,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         sessions.Clear();
         keys.Clear();
         apps.Clear();
-        var state = ReplicaSnapshot.Read(snapshot, sessions, keys, apps);
+        var state = ReplicaSnapshot.Read(snapshot, history, sessions, keys, apps);
         (AppliedSlot, rules, Ballot, TimeMs, commands, Index, _, _, _) = state;
         Use(state.Settings ?? Settings);
         UseVersion(state.Version);
@@ -357,6 +372,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     {
         (commands, Index) = (command, index);
         digest.Mix(Index);
+        history.Reset(Index, []);
         effects.Tell(new NumbersSkipped(Index));
     }
 

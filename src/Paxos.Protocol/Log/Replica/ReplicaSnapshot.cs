@@ -34,19 +34,24 @@ internal sealed record ReplicaState(
     public ulong? StateHash { get; init; }
 }
 
-/// <summary>The complete state of a replica at one moment. Equal replicas write equal bytes.</summary>
+/// <summary>The complete state of a replica at one moment. Equal replicas write equal bytes, except for the history.</summary>
 internal sealed class ReplicaSnapshot(
-    ReplicaState state, SessionState[] sessions, KeptResult[] keys, AppState[] apps, ISnapshotView machine) : ISnapshotView
+    ReplicaState state, FrozenHistory? history, SessionState[] sessions, KeptResult[] keys, AppState[] apps, ISnapshotView machine)
+    : ISnapshotView
 {
     private const ulong Format = 3;
 
     // Written only if the log uses rules, so that a replay writes the same bytes as the release that wrote the entries.
     private const ulong FormatWithRules = 4;
 
+    // Like the format before it, but the history follows the first frame.
+    private const ulong FormatWithHistory = 5;
+
     public void Write(Stream snapshot)
     {
         var writer = new CanonicalWriter();
-        Write(snapshot, writer, state, (ulong)sessions.Length, (ulong)keys.Length);
+        Write(snapshot, writer, state, new Parts((ulong)sessions.Length, (ulong)keys.Length, HasHistory: history is not null));
+        history?.Write(snapshot);
         foreach (var session in sessions)
         {
             Write(writer, session, state.Rules);
@@ -68,11 +73,15 @@ internal sealed class ReplicaSnapshot(
     }
 
     /// <summary>Reads everything except the state machine, which comes next in the stream.</summary>
-    public static ReplicaState Read(Stream snapshot, Sessions sessions, IdempotencyKeys keys, AppWrites apps)
+    public static ReplicaState Read(Stream snapshot, WatchHistory history, Sessions sessions, IdempotencyKeys keys, AppWrites apps)
     {
         try
         {
-            var (state, sessionCount, keyCount) = ReadHead(snapshot);
+            var (state, (sessionCount, keyCount, hasHistory)) = ReadHead(snapshot);
+            if (hasHistory)
+                FrozenHistory.Read(snapshot, state.Index, history);
+            else
+                history.Reset(state.Index, []);
             (sessions.Rules, keys.Rules, keys.Forgotten) = (state.Rules, state.Rules, state.Forgotten);
             for (; sessionCount > 0; sessionCount--)
                 sessions.Restore(ReadSession(SnapshotFrames.Read(snapshot), state.Rules));
@@ -91,7 +100,7 @@ internal sealed class ReplicaSnapshot(
     }
 
     /// <summary>
-    /// Copies a snapshot for the first node of a new cluster, which has neither the members nor the ballots of the old one.
+    /// Copies a snapshot for the first node of a new cluster, which lacks the members, the ballots and the history of the old one.
     /// </summary>
     /// <param name="at">
     /// Stands for the ballots of the old cluster. It must be lower than those of the new one. Null: the new cluster continues with higher
@@ -101,9 +110,11 @@ internal sealed class ReplicaSnapshot(
     {
         try
         {
-            var (state, sessionCount, keyCount) = ReadHead(snapshot);
+            var (state, parts) = ReadHead(snapshot);
+            if (parts.HasHistory)
+                FrozenHistory.Read(snapshot, state.Index, new WatchHistory(limits: default));
             var renewed = state with { Ballot = at ?? state.Ballot, Configurations = [], Roster = GroupRoster.Empty };
-            Write(copy, new CanonicalWriter(), renewed, sessionCount, keyCount);
+            Write(copy, new CanonicalWriter(), renewed, parts with { HasHistory = false });
         }
         catch (Exception e) when (e is FormatException or ArgumentException)
         {
@@ -112,7 +123,7 @@ internal sealed class ReplicaSnapshot(
         snapshot.CopyTo(copy);
     }
 
-    /// <summary>Reads everything except the sessions, the idempotency keys and the state machine.</summary>
+    /// <summary>Reads everything except the history, the sessions, the idempotency keys and the state machine.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a snapshot of a replica, or of a newer version.</exception>
     public static ReplicaState ReadState(Stream snapshot)
     {
@@ -126,9 +137,9 @@ internal sealed class ReplicaSnapshot(
         }
     }
 
-    private static void Write(Stream snapshot, CanonicalWriter writer, ReplicaState state, ulong sessionCount, ulong keyCount)
+    private static void Write(Stream snapshot, CanonicalWriter writer, ReplicaState state, Parts parts)
     {
-        writer.Number(state.Rules.Number == 0 ? Format : FormatWithRules);
+        writer.Number(state.Rules.Number == 0 ? Format : parts.HasHistory ? FormatWithHistory : FormatWithRules);
         if (state.Rules.Number > 0)
             writer.Number(state.Rules.Number);
         writer.Number(state.AppliedSlot);
@@ -149,8 +160,8 @@ internal sealed class ReplicaSnapshot(
             writer.Number(slot);
             writer.Number(digest);
         }
-        writer.Number(sessionCount);
-        writer.Number(keyCount);
+        writer.Number(parts.Sessions);
+        writer.Number(parts.Keys);
         if (state.Rules.ClustersHaveSuccessors)
         {
             state.Succession.Write(writer);
@@ -172,12 +183,12 @@ internal sealed class ReplicaSnapshot(
         SnapshotFrames.Write(snapshot, writer);
     }
 
-    private static (ReplicaState State, ulong Sessions, ulong Keys) ReadHead(Stream snapshot)
+    private static (ReplicaState State, Parts Parts) ReadHead(Stream snapshot)
     {
         var reader = new CanonicalReader(SnapshotFrames.Read(snapshot));
         var format = reader.Number();
-        if (format is not (Format or FormatWithRules))
-            throw new InvalidDataException($"The snapshot has format {format}, but this version reads {Format} and {FormatWithRules}.");
+        if (format is < Format or > FormatWithHistory)
+            throw new InvalidDataException($"The snapshot has format {format}, but this version reads {Format} to {FormatWithHistory}.");
         var rules = new EntryRules(format == Format ? 0 : reader.Number());
         if (rules.Number > LogRules.Newest)
         {
@@ -194,7 +205,7 @@ internal sealed class ReplicaSnapshot(
         for (var i = 0; i < marks.Length; i++)
             marks[i] = (reader.Number(), reader.Number());
         var state = new ReplicaState(slot, rules, ballot, time, commands, index, configurations, digest, marks);
-        var (sessions, keys) = (reader.Number(), reader.Number());
+        var parts = new Parts(reader.Number(), reader.Number(), HasHistory: format == FormatWithHistory);
         if (rules.ClustersHaveSuccessors)
         {
             state = state with
@@ -214,7 +225,7 @@ internal sealed class ReplicaSnapshot(
             state = state with { ForgottenWrites = ReadTimes(ref reader) };
         if (reader.Remaining > 0)
             state = state with { StateHash = reader.Number() };
-        return (state, sessions, keys);
+        return (state, parts);
     }
 
     private static InvalidDataException NoReplica(Exception e) => new("The snapshot does not contain the state of a replica.", e);
@@ -309,4 +320,7 @@ internal sealed class ReplicaSnapshot(
         var kind = (ResultKind)reader.Number();
         return new Result(kind, new Value(reader.Bytes().ToArray()));
     }
+
+    /// <summary>What follows the first frame.</summary>
+    private readonly record struct Parts(ulong Sessions, ulong Keys, bool HasHistory);
 }

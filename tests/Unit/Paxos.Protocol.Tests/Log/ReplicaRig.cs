@@ -4,9 +4,9 @@ using Paxos.Protocol.Registers;
 
 namespace Paxos.Protocol.Tests.Log;
 
-internal sealed class ReplicaRig(LogSettings? settings = null, IStateMachine? machine = null)
+internal sealed class ReplicaRig(LogSettings? settings = null, IStateMachine? machine = null, HistoryLimits history = default)
 {
-    public Replica Replica { get; } = new(machine ?? new RegisterMachine(), settings ?? LogSettings.Default);
+    public Replica Replica { get; } = new(machine ?? new RegisterMachine(), settings ?? LogSettings.Default, history);
 
     public static Value Put(string key, string value, ulong? condition = null, ulong? ttlMs = null) =>
         new RegisterCommand.Put(key, Value.FromUtf8(value), condition, ttlMs).Encode();
@@ -30,10 +30,10 @@ internal sealed class ReplicaRig(LogSettings? settings = null, IStateMachine? ma
         return [.. effects.Select(InWords)];
     }
 
-    public byte[] Snapshot()
+    public byte[] Snapshot(bool withHistory = false)
     {
         using var stream = new MemoryStream();
-        Replica.Freeze().Write(stream);
+        (withHistory ? Replica.FreezeWithHistory() : Replica.Freeze()).Write(stream);
         return stream.ToArray();
     }
 
