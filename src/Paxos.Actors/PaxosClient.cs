@@ -32,7 +32,9 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         DefaultsOnce.Inject(system, PaxosSettings.Defaults());
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         Calls = new ClientCalls(system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock);
-        warnings = new ValueWarnings(Logging.GetLogger(system, typeof(PaxosClient)));
+        var log = Logging.GetLogger(system, typeof(PaxosClient));
+        warnings = new ValueWarnings(
+            log, new UnreadableValues(UnreadableValues.ErrorsTo(log), Calls.Sessions.Platform.Time, ownCopy: null, Calls.Sessions.Stopped));
         foreach (var machine in setup.Machines)
             machine.CheckCalls(warnings);
         Registers = new ReplicatedRegisters(new RemoteRegisters(Calls))
@@ -92,7 +94,8 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
             var (commands, results) = (Codecs.For<TCommand>(), Codecs.For<TResult>());
             warnings.CheckReadable(name, "command", commands);
             warnings.CheckReadable(name, "result", results);
-            return new StateMachineClient<TCommand, TResult>(name, machine, warnings.Watch(commands), results, _ => null);
+            return new StateMachineClient<TCommand, TResult>(
+                name, machine, warnings.Watch(commands), results, _ => null, warnings.Unreadable);
         }
         return known.Connect(machine, warnings) as IStateMachineClient<TCommand, TResult> ?? throw known.WrongTypes<TCommand, TResult>();
     }

@@ -76,6 +76,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var store = RegisterGroups.Open(registers, Settings, node.Board, Logger);
         Registers = store;
         LeaseSources.Add(Registers, this);
+        // Every user may read the status, also one without the permission for a key.
+        node.Board.Reported.Notices.Derive(NoticeTopic.Values, () =>
+            store.ValueWarnings!.Unreadable.Notice(namesKeys: setup.Users is null) is { } text ? [new Notice(text) { Level = null }] : []);
         machines = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.Host(Settings, node.Time, store.ValueWarnings!));
         var hosted = new Dictionary<string, HostedMachine>(machines);
         if (Settings.KeepsLeases)

@@ -177,7 +177,7 @@ internal sealed class LeaseKeeper
         {
             if (@event.Kind == TopicEventKind.Progress || (@event.Kind == TopicEventKind.Notification && @event.Index <= revision))
                 continue;
-            var answer = @event.Kind == TopicEventKind.Reset ? await QueryAsync(name, ct).ConfigureAwait(false) : @event.Notification;
+            var answer = @event.Kind == TopicEventKind.Reset ? await ReloadAsync(name, ct).ConfigureAwait(false) : @event.Notification;
             var state = LeaseState.Decode(answer);
             revision = Math.Max(Math.Max(@event.Index, state.Token), LeaseState.RevisionOf(answer));
             if (state.Token == lastToken)
@@ -216,6 +216,23 @@ internal sealed class LeaseKeeper
 
     private Task<Value> QueryAsync(string name, CancellationToken ct) =>
         RetryAsync(() => calls.QueryAsync(LeaseMachine.Question(name), isLocal: false, ct), ct);
+
+    // A client's watch outlasts members that have failed, so the query after its reset must too.
+    private async Task<Value> ReloadAsync(string name, CancellationToken ct)
+    {
+        while (true)
+        {
+            try
+            {
+                return await QueryAsync(name, ct).ConfigureAwait(false);
+            }
+            catch (NotAppliedException e) when (
+                e.Reason == NotAppliedReason.NotMember && calls.Sessions is { IsMember: false, Stopped.IsCancellationRequested: false })
+            {
+                await Task.Delay(RetryAfter, clock.Time, ct).ConfigureAwait(false);
+            }
+        }
+    }
 
     private Task<Value> CallAsync(LeaseCommand command, string? key, CancellationToken ct, Action<PaxosException>? onFailure = null)
     {

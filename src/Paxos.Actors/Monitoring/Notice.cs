@@ -25,6 +25,7 @@ internal enum NoticeTopic
     Upkeep,
     Roles,
     Certificates,
+    Values,
 
     /// <summary>The metric counts a notice here when its <see cref="Notice.AlertsFor"/> is over.</summary>
     Info,

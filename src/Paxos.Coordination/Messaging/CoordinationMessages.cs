@@ -80,7 +80,8 @@ public sealed record SubscribeLeader(string Name, IActorRef Subscriber, object? 
 {
     internal override (string? Machine, string Key) Target => (null, Name);
 
-    internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
+    internal override async IAsyncEnumerable<GatewayReply> WatchAsync(
+        IPaxos paxos, Action<Action> inOrder, [EnumeratorCancellation] CancellationToken ct)
     {
         await foreach (var leader in paxos.Election(Name).ObserveAsync(ct).ConfigureAwait(false))
             yield return new CurrentLeader(Name, leader);

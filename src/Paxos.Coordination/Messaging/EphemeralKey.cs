@@ -9,7 +9,6 @@ namespace Paxos.Coordination.Messaging;
 [SuppressMessage("Usage", "CA2213", Justification = "The source ends with the session, and background work may still cancel it.")]
 internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession session, string key, byte[] value) : IHeldLock
 {
-    private static readonly TimeSpan WatchAgainAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WriteAgainAfter = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource lost = CancellationTokenSource.CreateLinkedTokenSource(session.Ended);
@@ -84,17 +83,12 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
     // A late write of an earlier holder attaches the key to that holder's session, and the key is then deleted with that session.
     private async Task AwaitDeletionAsync()
     {
-        while (!lost.IsCancellationRequested)
-        {
-            var changes = store is ReplicatedRegisters replicated
-                ? replicated.WatchAsync(key, isPrefix: false, after: null, new WatchMode { IsInternal = true }, Lost)
-                : store.WatchAsync(key, isPrefix: false, ct: Lost);
-            var deletion = changes.FirstAsync(change => change is { Kind: not RegisterEventKind.Progress, Value: null }, Lost).AsTask();
-            await ((Task)deletion).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (deletion.IsCompletedSuccessfully)
-                lost.Cancel();
-            await Task.Delay(WatchAgainAfter, IHasContext.PlatformOf(store).Time, Lost)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        var changes = store is ReplicatedRegisters replicated
+            ? replicated.WatchAsync(key, isPrefix: false, after: null, new WatchMode { IsInternal = true }, Lost)
+            : store.WatchAsync(key, isPrefix: false, ct: Lost);
+        var deletion = changes.FirstAsync(change => change is { Kind: not RegisterEventKind.Progress, Value: null }, Lost).AsTask();
+        await ((Task)deletion).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (deletion.IsCompletedSuccessfully)
+            lost.Cancel();
     }
 }

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using Akka.Event;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 
@@ -24,9 +22,6 @@ internal abstract record ClaimResult
 /// <summary>Gives each order to the first worker who claims it, on any copy of the service, while the shop is open.</summary>
 internal sealed class OrderDesk : ReceiveActor
 {
-    private static readonly RestartSettings Backoff = RestartSettings.Create(TimeSpan.FromSeconds(0.1), TimeSpan.FromSeconds(10), 0.2);
-
-    private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly PaxosExtension paxos;
     private readonly IRegister<ShopSettings> register;
 
@@ -36,19 +31,13 @@ internal sealed class OrderDesk : ReceiveActor
     public OrderDesk(PaxosExtension paxos)
     {
         (this.paxos, register) = (paxos, paxos.Register<ShopSettings>(ShopSettings.Key));
-        // The stream ends with this actor.
-        RestartSource.WithBackoff(() => Source.From(() => WatchAsync()), Backoff).RunForeach(Self.Tell, Context.Materializer());
+        // The watch waits for its node, begins with the current value, and skips unreadable ones. The stream ends with this actor.
+        Source.From(() => register.WatchAsync())
+            .Select(change => change.Value?.Value ?? new ShopSettings(IsOpen: true))
+            .RunForeach(Self.Tell, Context.Materializer());
 
         Receive<ShopSettings>(current => settings = current);
         Receive<Claim>(claim => ClaimAsync(claim, settings).PipeTo(Sender, failure: cause => new ClaimResult.Failed(cause)));
-    }
-
-    // A watch waits for its node, and begins with the current value.
-    private async IAsyncEnumerable<ShopSettings> WatchAsync([EnumeratorCancellation] CancellationToken ct = default)
-    {
-        var options = new WatchOptions { OnUnreadable = value => log.Warning("The desk keeps its settings. {0}", value.Cause.Message) };
-        await foreach (var change in register.WatchAsync(options: options, ct: ct))
-            yield return change.Value?.Value ?? new ShopSettings(IsOpen: true);
     }
 
     private async Task<ClaimResult> ClaimAsync(Claim claim, ShopSettings? known) =>

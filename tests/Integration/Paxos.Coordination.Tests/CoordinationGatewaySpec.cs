@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Paxos.Actors;
 using Paxos.Actors.Messaging;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Registers;
 using Paxos.Coordination.Messaging;
 using Paxos.TestKit.Clusters;
 
@@ -196,18 +198,42 @@ public sealed class CoordinationGatewaySpec
     [Theory]
     [InlineData("a")]
     [InlineData("app")]
-    public Task A_subscription_that_resumes_gets_a_reset_and_warns_once(string caller) => RunAsync(caller, async app =>
+    [Trait("Tier", "ci")]
+    public Task A_subscription_goes_on_after_an_outage_without_a_reset(string caller) => RunAsync(caller, async app =>
     {
-        var text = app.Cluster["b"].Register<string>(Name);
-        var start = await text.WriteAsync("1");
-        app.Gateway.Tell(new Subscribe<int>(Name, app.Probe.Ref) { After = start.Version }, ActorRefs.Nobody);
-        await text.WriteAsync("no number");
-        await app.Probe.ExpectNoMsgAsync(Soon * 3);
+        var leaders = app.Cluster.CreateTestProbe(caller);
+        app.Gateway.Tell(new SubscribeLeader(Name, leaders.Ref), ActorRefs.Nobody);
+        app.Gateway.Tell(new Subscribe<int>("key", app.Probe.Ref), ActorRefs.Nobody);
+        await leaders.ExpectMsgAsync(new CurrentLeader(Name, null));
+        Assert.True((await app.Probe.ExpectMsgAsync<Changed<int>>()).IsReset);
 
-        await text.WriteAsync("2");
+        app.Cluster.Network.Isolate(caller);
+        await app.Probe.ExpectNoMsgAsync(AfterOutage);
+        await app.Cluster["b"].Register<int>("key").WriteAsync(1);
+        await using var leadership = await app.Cluster["b"].Election(Name).CampaignAsync("b");
+        await app.Probe.ExpectNoMsgAsync(Soon);
+        app.Cluster.Network.Heal();
 
-        Assert.True(await app.Probe.ExpectMsgAsync<Changed<int>>() is { IsReset: true, Changes: [{ Value.Value: 2 }] });
-        Assert.Single(app.Cluster.LogOf(caller), line => $"{line.Message}".Contains("is opened again", StringComparison.Ordinal));
+        Assert.True(await app.Probe.ExpectMsgAsync<Changed<int>>(AfterOutage) is { IsReset: false, Changes: [{ Value.Value: 1 }] });
+        Assert.Equal("b", (await leaders.ExpectMsgAsync<CurrentLeader>(AfterOutage)).Leader?.Value);
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task The_subscriptions_and_views_of_a_client_outlast_the_failure_of_all_members() => RunAsync("app", async app =>
+    {
+        await using var view = await PaxosClient.For(app.System).Registers.OpenViewAsync<int>("");
+        app.Gateway.Tell(new Subscribe<int>("key", app.Probe.Ref), ActorRefs.Nobody);
+        await app.Probe.ExpectMsgAsync<Changed<int>>();
+        app.Gateway.Tell(new SubscribeLeader(Name, app.Probe.Ref), ActorRefs.Nobody);
+        await app.Probe.ExpectMsgAsync<CurrentLeader>();
+
+        foreach (var node in app.Cluster.Names)
+            File.Delete(Path.Combine(app.Cluster.DirectoryOf(node), "identity"));
+        await app.Probe.ExpectNoMsgAsync(AfterOutage * 3);
+
+        Assert.All(app.Cluster.Names, node => Assert.Equal(NodeState.Failed, app.Cluster[node].Status.State));
+        Assert.False(view.Completion.IsCompleted);
     });
 
     [Fact]

@@ -57,6 +57,18 @@ public sealed class RemovedUserSpec
         Assert.All(calls, it => Assert.Equal(NotAppliedReason.Forbidden, (it.Exception?.InnerException as NotAppliedException)?.Reason));
     });
 
+    [Fact]
+    public Task The_status_that_every_user_may_read_names_no_unreadable_key() => VirtualTime.RunAsync(async () =>
+    {
+        var setup = PaxosSetup.Empty.WithUsers(new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock));
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, setup: setup);
+        await cluster["a"].Register<string>("hidden").WriteAsync("no number");
+        await using var view = await cluster["a"].Registers.OpenViewAsync<int>("");
+
+        var notice = Assert.Single(cluster["a"].Status.Notices, text => text.Contains("unreadable", StringComparison.Ordinal));
+        Assert.DoesNotContain("hidden", notice, StringComparison.Ordinal);
+    });
+
     private static async Task SecondAsync<T>(IAsyncEnumerable<T> events) => await events.Skip(1).FirstAsync();
 
     private sealed class Bell() : StateMachine<int, string, string>(0)

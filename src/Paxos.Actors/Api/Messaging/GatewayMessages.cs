@@ -36,25 +36,26 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 
 /// <summary>
 /// A request for events. The sender gets <see cref="Subscribed"/>. The subscriber gets events until it stops or is unsubscribed, or until a
-/// <see cref="RequestFailed"/> tells it that the subscription has ended.
+/// <see cref="RequestFailed"/> tells it that the subscription has ended. A subscription outlasts outages, overload and unreadable values.
+/// It fails if the request is invalid, a permission is missing, or the node, the client or the gateway has stopped.
 /// </summary>
 /// <remarks>
-/// A subscription replaces an earlier one of its subscriber that differs at most in <c>After</c>, the codec and
-/// <c>OnUnreadable</c>. So an actor may subscribe in <c>PreStart</c>, which runs again after each restart. If it keeps subscribing
-/// within 250 ms of the first event, without an <see cref="Unsubscribe"/> in between, it probably fails at that event. The event then comes
-/// with growing pauses.
+/// A subscription replaces an earlier one of its subscriber that differs at most in <c>After</c>, the codec and <c>OnUnreadable</c>.
+/// So an actor may subscribe in <c>PreStart</c>, which runs again after each restart. If it keeps subscribing within 250 ms of the first
+/// event, without an <see cref="Unsubscribe"/> in between, it probably fails at that event. The event then comes with growing pauses.
 /// </remarks>
 public abstract record GatewaySubscription(IActorRef Subscriber, object? Request) : GatewayRequest(Request)
 {
     internal abstract (string? Machine, string Key) Target { get; }
 
     /// <summary>The subscription without the options that may differ if the subscriber asks for the same events again.</summary>
-    internal virtual GatewaySubscription Identity => FromReset();
+    internal virtual GatewaySubscription Identity => this;
 
-    /// <summary>Returns the same subscription, but one that begins with a reset.</summary>
-    internal virtual GatewaySubscription FromReset() => this;
+    /// <param name="inOrder">Runs a callback of the app after the earlier events are sent, and before the later ones.</param>
+    internal abstract IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, Action<Action> inOrder, CancellationToken ct);
 
-    internal abstract IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, CancellationToken ct);
+    private protected static Action<UnreadableValue>? Ordered(Action<UnreadableValue>? callback, Action<Action> inOrder) =>
+        callback is null ? null : failure => inOrder(() => callback(failure));
 }
 
 /// <summary>Ends the subscriber's subscriptions to a key, prefix or topic. No event of them follows <see cref="Unsubscribed"/>.</summary>

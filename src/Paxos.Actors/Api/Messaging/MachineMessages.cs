@@ -45,25 +45,24 @@ public sealed record Subscribe<TCommand, TResult>(string Machine, string Key, IA
     /// <summary>True: <see cref="Key"/> is a prefix.</summary>
     public bool IsPrefix { get; init; }
 
-    /// <summary>The events begin after this position. Null: they begin with a reset.</summary>
+    /// <summary>The events begin after this position or index. Null: they begin with a reset.</summary>
     public WatchPosition? After { get; init; }
 
     /// <summary>How fresh a reset is. <see cref="Consistency.Local"/> needs no quorum.</summary>
     public Consistency Consistency { get; init; }
 
-    /// <inheritdoc cref="WatchOptions.OnUnreadable"/>
+    /// <inheritdoc cref="Subscribe{T}.OnUnreadable"/>
     public Action<UnreadableValue>? OnUnreadable { get; init; }
 
     internal override (string? Machine, string Key) Target => (Machine, Key);
 
     internal override GatewaySubscription Identity => this with { After = null, OnUnreadable = null };
 
-    internal override GatewaySubscription FromReset() => this with { After = null };
-
-    internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
+    internal override async IAsyncEnumerable<GatewayReply> WatchAsync(
+        IPaxos paxos, Action<Action> inOrder, [EnumeratorCancellation] CancellationToken ct)
     {
-        var machine = paxos.StateMachine<TCommand, TResult>(Machine);
-        var events = machine.WatchAsync(Key, IsPrefix, After, new() { Consistency = Consistency, OnUnreadable = OnUnreadable }, ct);
+        var options = new WatchOptions { Consistency = Consistency, OnUnreadable = Ordered(OnUnreadable, inOrder) };
+        var events = paxos.StateMachine<TCommand, TResult>(Machine).WatchAsync(Key, IsPrefix, After, options, ct);
         await foreach (var @event in events.ConfigureAwait(false))
             yield return new MachineChanged<TResult>(Machine, @event);
     }
@@ -73,6 +72,6 @@ public sealed record MachineResult<TResult>(string Machine, TResult Result) : Ga
 
 public sealed record MachineChanged<TResult>(string Machine, MachineEvent<TResult> Event) : GatewayReply
 {
-    /// <inheritdoc cref="Change{T}.Position"/>
+    /// <inheritdoc cref="Changed{T}.Position"/>
     public WatchPosition Position => Event.Position;
 }

@@ -86,13 +86,13 @@ public sealed record Transact(RegisterTransaction Transaction, object? Request =
         new Transacted(await RegistersOf(paxos, options).TransactAsync(Transaction, IdempotencyKey).ConfigureAwait(false));
 }
 
-/// <summary>Subscribes to <see cref="Changed{T}"/>.</summary>
+/// <summary>Subscribes to <see cref="Changed{T}"/>. An unreadable value is logged and skipped, and its key never looks deleted.</summary>
 public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Request = null) : GatewaySubscription(Subscriber, Request)
 {
     /// <summary>True: <see cref="Key"/> is a prefix.</summary>
     public bool IsPrefix { get; init; }
 
-    /// <summary>The events begin after this position. Null: they begin with a reset.</summary>
+    /// <summary>The events begin after this position or revision. Null: they begin with a reset.</summary>
     public WatchPosition? After { get; init; }
 
     /// <inheritdoc cref="Get{T}.Codec"/>
@@ -101,26 +101,25 @@ public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Requ
     /// <summary>How fresh a reset is. <see cref="Consistency.Local"/> needs no quorum.</summary>
     public Consistency Consistency { get; init; }
 
-    /// <inheritdoc cref="WatchOptions.OnUnreadable"/>
+    /// <summary>
+    /// Gets each skipped value, in order with the events. It runs in the gateway's actor and must not block, so pass <c>Self.Tell</c>. If
+    /// it throws, the subscription ends with a <see cref="RequestFailed"/> that has the exception.
+    /// </summary>
     public Action<UnreadableValue>? OnUnreadable { get; init; }
 
     internal override (string? Machine, string Key) Target => (null, Key);
 
     internal override GatewaySubscription Identity => this with { After = null, Codec = null, OnUnreadable = null };
 
-    internal override GatewaySubscription FromReset() => this with { After = null };
-
-    internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
+    internal override async IAsyncEnumerable<GatewayReply> WatchAsync(
+        IPaxos paxos, Action<Action> inOrder, [EnumeratorCancellation] CancellationToken ct)
     {
-        var decoder = new RegisterDecoder<T>(paxos.Registers, Codec);
-        var batches = paxos.Registers.WatchBatchesAsync(Key, IsPrefix, After, new() { Consistency = Consistency }, ct);
+        var values = new SubscribedValues<T>(this, new RegisterDecoder<T>(paxos.Registers, Codec), Ordered(OnUnreadable, inOrder));
+        var batches = paxos.Registers.WatchBatchesAsync(Key, IsPrefix, After, new WatchOptions { Consistency = Consistency }, ct);
         await foreach (var batch in batches.ConfigureAwait(false))
         {
-            var (revision, isReset, events) = batch;
-            IReadOnlyList<Change<T>> changes =
-                [.. events.Select(each => decoder.ChangeOf(each, revision, isReset, OnUnreadable)).OfType<Change<T>>()];
-            if (isReset || changes.Count > 0)
-                yield return new Changed<T>(Key, revision, isReset, changes) { Position = batch.Position };
+            if (values.Next(batch) is { } changed)
+                yield return changed;
         }
     }
 }
@@ -139,9 +138,13 @@ public sealed record DeleteSuccess(string Key, long Count) : GatewayReply;
 
 public sealed record Transacted(RegisterTransactionResult Result) : GatewayReply;
 
-/// <summary>All changes of the subscribed keys at one revision.</summary>
+/// <summary>All readable changes of the subscribed keys at one revision.</summary>
 /// <param name="Key">The key or the prefix of the subscription.</param>
-/// <param name="IsReset">True: the changes are all subscribed keys that exist, and replace what the subscriber has.</param>
+/// <param name="IsReset">
+/// True: the changes are all subscribed keys that exist, and replace what the subscriber has. An unreadable key has its last readable
+/// value, and is left out only if the subscriber has got none.
+/// </param>
+/// <param name="Changes">Empty only in a reset.</param>
 public sealed record Changed<T>(string Key, ulong Revision, bool IsReset, IReadOnlyList<Change<T>> Changes) : GatewayReply
 {
     private readonly Uncompared<WatchPosition?> position;

@@ -49,32 +49,29 @@ internal sealed class Subscription(GatewaySubscription first, GatewayContext gat
 
     private async Task FollowAsync(GatewaySubscription asked, CancellationToken ct)
     {
-        var (needsReset, isFailing) = (false, false);
-        while (!ct.IsCancellationRequested)
+        try
         {
-            try
-            {
-                var events = (needsReset ? asked.FromReset() : asked).WatchAsync(gateway.Paxos, ct);
-                await foreach (var @event in events.ConfigureAwait(false))
-                {
-                    (needsReset, isFailing) = (true, false);
-                    PostUnlessEnded(() => OnEvent(@event), ct);
-                }
-                throw new NotAppliedException(NotAppliedReason.NoQuorum, "The watch has ended.");
-            }
-            catch (Exception e) when (e is FormatException || Outages.MayPass(gateway.Paxos, e))
-            {
-                if (!isFailing)
-                    Outages.Warn(gateway.Log, $"The watch of '{asked.Target.Key}' failed, and is opened again. {e.Message}");
-                // An unreadable value stays in the history, so only a reset can get past it.
-                (needsReset, isFailing) = (needsReset || e is FormatException, true);
-                await Outages.PauseAsync(gateway.Paxos, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            catch (Exception e)
-            {
-                PostUnlessEnded(() => OnFailed(e), ct);
-                return;
-            }
+            var events = asked.WatchAsync(gateway.Paxos, callback => PostUnlessEnded(() => Run(callback), ct), ct);
+            await foreach (var @event in events.ConfigureAwait(false))
+                PostUnlessEnded(() => OnEvent(@event), ct);
+            throw new NotAppliedException(NotAppliedReason.NoQuorum, "The watch has ended.");
+        }
+        catch (Exception e)
+        {
+            PostUnlessEnded(() => OnFailed(e), ct);
+        }
+    }
+
+    // An exception of the app's callback ends only this subscription, and not the gateway.
+    private void Run(Action callback)
+    {
+        try
+        {
+            callback();
+        }
+        catch (Exception e)
+        {
+            OnFailed(e);
         }
     }
 

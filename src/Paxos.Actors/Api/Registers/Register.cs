@@ -34,12 +34,22 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? c
     public async IAsyncEnumerable<Change<T>> WatchAsync(
         WatchPosition? after = null, WatchOptions options = default, [EnumeratorCancellation] CancellationToken ct = default)
     {
+        // A skipped reset is owed. The caller's position lies before it, so a watch that resumes there owes it too.
+        var isReset = false;
         await foreach (var @event in store.WatchAsync(key, isPrefix: false, after, options, ct).ConfigureAwait(false))
         {
             if (@event.Kind == RegisterEventKind.Progress)
                 continue;
-            if (decoder.ChangeOf(@event, @event.Revision, @event.Kind == RegisterEventKind.Reset, options.OnUnreadable) is { } change)
-                yield return change;
+            isReset |= @event.Kind == RegisterEventKind.Reset;
+            if (decoder.TryDecode(@event, out var value, out var failure))
+            {
+                yield return new Change<T>(key, value, @event.Revision, isReset) { Position = @event.Position };
+                isReset = false;
+            }
+            else
+            {
+                options.OnUnreadable?.Invoke(failure);
+            }
         }
     }
 

@@ -36,9 +36,11 @@ public static class RegisterGroups
         IRegisterCalls calls = groups.Count == 1
             ? new GroupCalls(groups[0], settings)
             : new PartitionedCalls([.. groups.Select(group => new GroupCalls(group, settings))], settings.KeyLayout);
+        var unreadable = new UnreadableValues(
+            UnreadableValues.ErrorsTo(logger), settings.Platform.Time, new ReplicatedRegisters(calls), calls.Context.Stopped);
         return new(calls)
         {
-            ValueWarnings = new ValueWarnings(logger),
+            ValueWarnings = new ValueWarnings(logger, unreadable),
             Updates = new UpdateQueues(calls.Context, node),
             Observer = settings.Platform.Observer,
         };

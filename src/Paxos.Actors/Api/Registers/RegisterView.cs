@@ -10,15 +10,15 @@ namespace Paxos.Actors.Registers;
 /// </summary>
 public sealed class RegisterView<T> : IAsyncDisposable
 {
-    private static readonly TimeSpan PauseBeforeRetry = TimeSpan.FromMilliseconds(200);
-
     private readonly SessionContext? context;
     private readonly CancellationTokenSource ending;
-    private volatile Published published = new(RegisterViewState<T>.Empty);
+    private readonly Published loading = new(RegisterViewState<T>.Empty);
+    private volatile Published published;
     private bool isDisposed;
 
     private RegisterView(IRegisterStore store, string prefix, RegisterDecoder<T> decoder)
     {
+        published = loading;
         context = (store as IHasContext)?.Context;
         ending = CancellationTokenSource.CreateLinkedTokenSource(context?.Stopped ?? default);
         Task Start() => RunAsync(store, prefix, decoder, ending.Token).MayBeAbandoned();
@@ -63,12 +63,14 @@ public sealed class RegisterView<T> : IAsyncDisposable
     internal static async Task<RegisterView<T>> OpenAsync(
         IRegisterStore store, string prefix, RegisterDecoder<T> decoder, CancellationToken ct)
     {
-        var revision = await CurrentRevisionAsync(store, prefix, ct).ConfigureAwait(false);
+        ct.ThrowIfCancellationRequested();
         var view = new RegisterView<T>(store, prefix, decoder);
         try
         {
-            await view.WaitUntilAsync(state => IsLoaded(state) && state.Revision >= revision, ct).ConfigureAwait(false);
-            return view;
+            if (await view.loading.IsReplaced.Task.WaitAsync(ct).ConfigureAwait(false))
+                return view;
+            await view.Completion.ConfigureAwait(false);
+            throw new NotAppliedException(NotAppliedReason.NoQuorum, "The actor system has ended.");
         }
         catch
         {
@@ -77,41 +79,20 @@ public sealed class RegisterView<T> : IAsyncDisposable
         }
     }
 
-    // A watch of an app's own store may begin with a stale state.
-    private static async Task<ulong> CurrentRevisionAsync(IRegisterStore store, string prefix, CancellationToken ct)
-    {
-        var context = (store as IHasContext)?.Context;
-        while (true)
-        {
-            try
-            {
-                return (await store.RangeAsync(prefix, limit: 1, ct: ct).ConfigureAwait(false)).Revision;
-            }
-            catch (NotAppliedException e) when (MayPass(e) && context is { Stopped.IsCancellationRequested: false })
-            {
-                await Task.Delay(PauseBeforeRetry, context.Platform.Time, ct).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private static bool MayPass(NotAppliedException refusal) =>
-        refusal.Reason is NotAppliedReason.Forming or NotAppliedReason.NoQuorum or NotAppliedReason.Overloaded;
-
-    private static bool IsLoaded(RegisterViewState<T> state) => !ReferenceEquals(state, RegisterViewState<T>.Empty);
-
     private async Task RunAsync(IRegisterStore store, string prefix, RegisterDecoder<T> decoder, CancellationToken ct)
     {
         try
         {
-            while (true)
+            await foreach (var batch in store.WatchBatchesAsync(prefix, isPrefix: true, ct: ct).ConfigureAwait(false))
             {
-                ulong? after = IsLoaded(Current) ? Current.Revision : null;
-                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, after, ct: ct), decoder).ConfigureAwait(false);
-                // A refused watch fails at once, so this loop would spin without a pause.
-                await Task.Delay(PauseBeforeRetry, IHasContext.PlatformOf(store).Time, ct).ConfigureAwait(false);
+                var before = published;
+                published = new Published(before.State.After(batch, decoder));
+                before.IsReplaced.SetResult(true);
             }
+            throw new NotAppliedException(NotAppliedReason.NoQuorum, "The store has ended the watch of this view.");
         }
-        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or PaxosException
+            && (ct.IsCancellationRequested || context is { Stopped.IsCancellationRequested: true }))
         {
             // The view was disposed, or its actor system has ended.
         }
@@ -120,35 +101,6 @@ public sealed class RegisterView<T> : IAsyncDisposable
             published.IsReplaced.SetResult(false);
         }
     }
-
-    // Returns normally when the watch should be opened again, and throws otherwise.
-    private async Task FollowAsync(IAsyncEnumerable<RegisterBatch> batches, RegisterDecoder<T> decoder)
-    {
-        try
-        {
-            await foreach (var batch in batches.ConfigureAwait(false))
-            {
-                var before = published;
-                if (batch.Revision < before.State.Revision)
-                    return;
-                published = new Published(before.State.After(batch, decoder));
-                before.IsReplaced.SetResult(true);
-            }
-        }
-        catch (PaxosException e) when (MayGoOn(e))
-        {
-            // The cluster is unreachable for now.
-        }
-    }
-
-    private bool MayGoOn(PaxosException failure) => failure switch
-    {
-        NotAppliedException { Reason: NotAppliedReason.Forbidden } => false,
-        // A member that has failed gets no changes any more, so the view would be stale for ever.
-        NotAppliedException { Reason: NotAppliedReason.NotMember } =>
-            context is not { IsMember: true, Stopped.IsCancellationRequested: false },
-        _ => failure is NotAppliedException or OutcomeUnknownException,
-    };
 
     private sealed record Published(RegisterViewState<T> State)
     {

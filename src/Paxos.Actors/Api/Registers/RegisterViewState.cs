@@ -4,8 +4,8 @@ using Paxos.Protocol.Registers;
 namespace Paxos.Actors.Registers;
 
 /// <summary>All registers of a prefix at one revision. The state never changes, and never has a part of a transaction.</summary>
-/// <param name="Items">By their whole keys.</param>
-/// <param name="Unreadable">The keys whose values the codec refused, each with its exception. They are not among the items.</param>
+/// <param name="Items">By their whole keys. An unreadable key has the last value that the view could read, if there is one.</param>
+/// <param name="Unreadable">The keys whose current values the codec refused, each with its exception.</param>
 public sealed record RegisterViewState<T>(
     ulong Revision, ImmutableSortedDictionary<string, Versioned<T>> Items, ImmutableDictionary<string, Exception> Unreadable)
 {
@@ -17,17 +17,14 @@ public sealed record RegisterViewState<T>(
         var (items, unreadable) = (before.Items.ToBuilder(), before.Unreadable.ToBuilder());
         foreach (var change in batch.Events)
         {
-            items.Remove(change.Key);
-            unreadable.Remove(change.Key);
-            try
-            {
-                if (change.Value is { } bytes)
-                    items.Add(change.Key, decoder.Decode(change.Key, change.Version, bytes));
-            }
-            catch (Exception e) when (e is not OutOfMemoryException)
-            {
-                unreadable.Add(change.Key, e);
-            }
+            if (decoder.TryDecode(change, out var value, out var failure))
+                unreadable.Remove(change.Key);
+            else
+                (unreadable[change.Key], value) = (failure.Cause, Items.GetValueOrDefault(change.Key));
+            if (value is null)
+                items.Remove(change.Key);
+            else
+                items[change.Key] = value;
         }
         return new(batch.Revision, items.ToImmutable(), unreadable.ToImmutable());
     }

@@ -6,7 +6,7 @@ using Paxos.Remoting;
 namespace Paxos.Actors.Registers;
 
 /// <summary>Warns once for each type if JSON changes a value on its way.</summary>
-internal sealed class ValueWarnings(ILoggingAdapter logger)
+internal sealed class ValueWarnings(ILoggingAdapter logger, UnreadableValues skipped)
 {
     private const int MaxCharacters = 300;
 
@@ -15,6 +15,9 @@ internal sealed class ValueWarnings(ILoggingAdapter logger)
     private readonly ConcurrentDictionary<Type, bool> read = new();
     private readonly ConcurrentDictionary<(Type Type, Type Owner, string Name), bool> unreadable = new();
     private readonly ConcurrentDictionary<(string Machine, string Part, Type Type), bool> checkedParts = new();
+
+    /// <summary>Reports the values that JSON or another codec cannot read at all.</summary>
+    public UnreadableValues Unreadable => skipped;
 
     /// <summary>Returns a codec with the same bytes that warns in the log of the store, if the store has one.</summary>
     public static ICodec<T> Watch<T>(IRegisterStore store, ICodec<T> codec) => (store as IHasContext)?.ValueWarnings?.Watch(codec) ?? codec;

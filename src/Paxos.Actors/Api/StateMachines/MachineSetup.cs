@@ -89,12 +89,12 @@ internal sealed class MachineSetup<TCommand, TResult>(
             VersionOf = rules.VersionOf,
         };
         var calls = new LogCalls(group, settings, clock);
-        var client = new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, warnings.Watch(commands), results);
+        var client = new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, warnings.Watch(commands), results, warnings.Unreadable);
         return new HostedMachine(group, client, rules.Refuse) { Spare = rules };
     }
 
     public override object Connect(IMachineCalls calls, ValueWarnings warnings) =>
-        new StateMachineClient<TCommand, TResult>(Name, calls, warnings.Watch(commands), results, NewMachine().Refuse);
+        new StateMachineClient<TCommand, TResult>(Name, calls, warnings.Watch(commands), results, NewMachine().Refuse, warnings.Unreadable);
 
     private MachineAdapter<TCommand, TResult> NewMachine() => new(create(), commands, results);
 }

@@ -9,7 +9,8 @@ namespace Paxos.Actors.StateMachines;
 /// <summary>Encodes the calls of an app for a state machine, and decodes the results.</summary>
 /// <param name="refuse">Says why a command makes no sense, or returns null.</param>
 internal class StateMachineClient<TCommand, TResult>(
-    string name, IMachineCalls calls, ICodec<TCommand> commands, ICodec<TResult> results, Func<Value, string?> refuse) : IStateMachineClient<TCommand, TResult>
+    string name, IMachineCalls calls, ICodec<TCommand> commands, ICodec<TResult> results, Func<Value, string?> refuse,
+    UnreadableValues unreadable) : IStateMachineClient<TCommand, TResult>
 {
     // A command travels in one message, like the value of a register. A machine whose commands are bytes has room for a header of its own.
     private static readonly int MaxCommandBytes = IRegisterStore.MaxValueBytes + (typeof(TCommand) == typeof(ReadOnlyMemory<byte>) ? 16 * 1024 : 0);
@@ -25,7 +26,7 @@ internal class StateMachineClient<TCommand, TResult>(
 
     /// <summary>Returns a client whose commands outside sessions have these options.</summary>
     public StateMachineClient<TCommand, TResult> With(CallOptions options) =>
-        new(name, calls, commands, results, refuse) { Options = options };
+        new(name, calls, commands, results, refuse, unreadable) { Options = options };
 
     public Task<TResult> ApplyAsync(TCommand command, string? idempotencyKey = null, CancellationToken ct = default) =>
         Observed(command, isWrite: true, idempotencyKey, SendAsync(command, idempotencyKey, ct), ct);
@@ -86,13 +87,16 @@ internal class StateMachineClient<TCommand, TResult>(
 
     private bool TryDecode(TopicEvent next, WatchOptions options, out TResult? notification)
     {
+        var subject = new UnreadableValues.Subject(name, next.Topic, typeof(TResult), results.GetType());
         try
         {
             notification = Decode(next.Notification);
+            unreadable.OnReadable(subject, next.Index);
             return true;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
+            unreadable.OnSkipped(subject, next.Index, e);
             options.OnUnreadable?.Invoke(new UnreadableValue(next.Topic, next.Index, e));
             notification = default;
             return false;

@@ -1,3 +1,5 @@
+using Akka.Actor;
+
 namespace Paxos.Actors.Registers;
 
 /// <summary>The options of a watch.</summary>
@@ -9,6 +11,7 @@ public readonly record struct WatchOptions
     public Consistency Consistency { get; init; }
 
     /// <summary>Gets each value that the watch skips because the codec refuses it. A watch of bytes never calls it.</summary>
+    /// <remarks>It runs in order with the events. If it throws, the watch ends with that exception.</remarks>
     public Action<UnreadableValue>? OnUnreadable { get; init; }
 }
 
@@ -16,4 +19,4 @@ public readonly record struct WatchOptions
 /// <param name="Key">The key of the register, or the topic of the notification.</param>
 /// <param name="Version">The version of the register, or the index of the notification.</param>
 /// <param name="Cause">The exception of the codec.</param>
-public sealed record UnreadableValue(string Key, ulong Version, Exception Cause);
+public sealed record UnreadableValue(string Key, ulong Version, Exception Cause) : INoSerializationVerificationNeeded;

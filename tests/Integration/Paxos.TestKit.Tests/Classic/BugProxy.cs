@@ -78,14 +78,14 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
                 (assigner, last, hasPassedReset) = (campaign.Holder, default, false);
                 gateway.Tell(campaign with { Holder = Self, Options = SkipsWrites ? ShortLeadership : campaign.Options });
                 break;
-            case Subscribe<string> subscribe:
+            case Subscribe<byte[]> subscribe:
                 gateway.Tell(subscribe with { Subscriber = Self });
                 gateway.Tell(new Subscribe<string[]>("plan", Self));
                 break;
             case Changed<string[]> { Changes: [{ Value: { } plan }] }:
                 history.Newest = Math.Max(history.Newest, plan.Version);
                 break;
-            case Changed<string> changed when bug == AssignerBug.IgnoredReset:
+            case Changed<byte[]> changed when bug == AssignerBug.IgnoredReset:
                 // The assigner begins with its first reset.
                 assigner.Tell(changed with { IsReset = changed.IsReset && !hasPassedReset });
                 hasPassedReset |= changed.IsReset;

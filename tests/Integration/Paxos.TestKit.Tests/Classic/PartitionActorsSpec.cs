@@ -135,7 +135,7 @@ public sealed class PartitionActorsSpec
     {
         await gateway.ExpectMsgAsync<Paxos.Coordination.Messaging.Campaign>();
         gateway.Reply(new HoldRequested("assigner"));
-        await gateway.ExpectMsgAsync<Subscribe<string>>();
+        await gateway.ExpectMsgAsync<Subscribe<byte[]>>();
         gateway.Reply(new Subscribed("workers/"));
     }
 
@@ -146,8 +146,8 @@ public sealed class PartitionActorsSpec
         return put;
     }
 
-    private static Changed<string> Workers(bool isReset, params string[] names) =>
-        new("workers/", 1, isReset, [.. names.Select(name => new Change<string>($"workers/{name}", new("up", 1), 1, isReset))]);
+    private static Changed<byte[]> Workers(bool isReset, params string[] names) =>
+        new("workers/", 1, isReset, [.. names.Select(name => new Change<byte[]>($"workers/{name}", new([], 1), 1, isReset))]);
 
     private static PutSuccess Success(Put<string[]> put) => new(put.Key, 1) { Request = put.Request };
 

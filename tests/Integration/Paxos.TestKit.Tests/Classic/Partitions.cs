@@ -34,7 +34,8 @@ public sealed class Assigner : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         gateway.Tell(new Campaign("assigner", name, Self));
-        gateway.Tell(new Subscribe<string>("workers/", Self) { IsPrefix = true });
+        // Only the keys matter, and bytes are never unreadable.
+        gateway.Tell(new Subscribe<byte[]>("workers/", Self) { IsPrefix = true });
     }
 
     private void Idle() => ReceiveEvents(onChange: WritePlan);
@@ -77,7 +78,7 @@ public sealed class Assigner : ReceiveActor, IWithTimers
             onChange();
         });
         Receive<GrantLost>(_ => grant = null);
-        Receive<Changed<string>>(changed =>
+        Receive<Changed<byte[]>>(changed =>
         {
             UpdateWorkers(changed);
             onChange();
@@ -93,7 +94,7 @@ public sealed class Assigner : ReceiveActor, IWithTimers
 
     private static void Fail(Exception cause) => throw new InvalidOperationException("The campaign or the subscription has ended.", cause);
 
-    private void UpdateWorkers(Changed<string> changed)
+    private void UpdateWorkers(Changed<byte[]> changed)
     {
         if (changed.IsReset)
             workers = new SortedSet<string>(StringComparer.Ordinal);

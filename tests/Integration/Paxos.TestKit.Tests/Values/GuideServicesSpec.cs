@@ -57,7 +57,7 @@ public sealed class GuideServicesSpec
         await PrintsAsync(cluster, "absent");
 
         await cluster["b"].Registers.WriteAsync("lamp", NoText);
-        await PrintsAsync(cluster, "The register 'lamp' is unreadable");
+        await SkipsAsync(cluster, process, "lamp");
         await OutageAsync(cluster, process);
 
         await lamp.Ask<ulong>("on");
@@ -79,9 +79,7 @@ public sealed class GuideServicesSpec
         await HasAsync("0 1 2 3 4 5");
 
         await cluster["b"].Registers.WriteAsync("plan", NoText);
-        await cluster.UntilAsync(
-            () => cluster.LogOf(process).Any(line => $"{line.Message}".Contains("'plan' is unreadable", StringComparison.Ordinal)),
-            "the worker warns");
+        await SkipsAsync(cluster, process, "plan");
         Assert.DoesNotContain("nothing", $"{output}", StringComparison.Ordinal);
         await cluster["b"].Registers.WriteAsync("workers/b", NoText);
         await HasAsync("0 2 4");
@@ -164,9 +162,9 @@ public sealed class GuideServicesSpec
     {
         Console.Lines.Clear();
         await using var cluster = await HostedCluster.StartAsync(nodes: 3, app => AddNode(app));
-        var version = (await cluster["b"].Registers.WriteAsync("lamp", NoText)).Version;
+        await cluster["b"].Registers.WriteAsync("lamp", NoText);
         await (process == "app" ? cluster.StartAppAsync(process, AddClient) : cluster.DeployAsync(process, AddMember));
-        await PrintsAsync(cluster, $"The register 'lamp' is unreadable at version {version}.");
+        await SkipsAsync(cluster, process, "lamp");
 
         await OutageAsync(cluster, process);
 
@@ -208,6 +206,10 @@ public sealed class GuideServicesSpec
         await cluster.ReadyAsync();
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
     }
+
+    private static Task SkipsAsync(SimulatedCluster cluster, string process, string key) => cluster.UntilAsync(
+        () => cluster.LogOf(process).Any(line => $"{line.Message}".Contains($"'{key}' is unreadable", StringComparison.Ordinal)),
+        "the log has the unreadable value");
 
     private static Task PrintsAsync(SimulatedCluster cluster, string start) =>
         cluster.UntilAsync(() => Console.Lines.Any(line => line.StartsWith(start, StringComparison.Ordinal)), $"'{start}' is printed");

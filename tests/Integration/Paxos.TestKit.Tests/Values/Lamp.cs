@@ -9,11 +9,7 @@ internal sealed class Lamp : ReceiveActor
     {
         gateway.Tell(new Subscribe<string>("lamp", Self));
         Receive<Subscribed>(_ => { });
-        Receive<Changed<string>>(changed =>
-        {
-            var change = changed.Changes.SingleOrDefault();
-            Console.WriteLine(change?.Value?.Value ?? "absent");
-        });
+        Receive<Changed<string>>(changed => Console.WriteLine(changed.Changes.SingleOrDefault()?.Value?.Value ?? "absent"));
 
         // The last argument of a message comes back in its reply.
         Receive<string>(state => gateway.Tell(new Put<string>("lamp", state, Request: Sender)));

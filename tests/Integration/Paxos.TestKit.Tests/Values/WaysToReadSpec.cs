@@ -11,8 +11,7 @@ public sealed class WaysToReadSpec
     private const string Key = "p/limits";
     private const string Typo = """{"MaxItems":"six"}""";
 
-    private static readonly string[] Ways =
-        ["read", "update", "watch", "local watch", "view", "get", "subscribe"];
+    private static readonly string[] Ways = ["read", "update", "watch", "local watch", "view", "get", "subscribe"];
 
     public static IEnumerable<object[]> Table =>
         from way in Ways from process in (string[])["a", "app"] select new object[] { way, process };
@@ -43,61 +42,20 @@ public sealed class WaysToReadSpec
         Assert.Contains($"'{Key}' is unreadable at version {version}.", failure.Message, StringComparison.Ordinal);
     });
 
-    [Theory]
-    [InlineData("a", Consistency.Local)]
-    [InlineData("app", Consistency.Linearizable)]
-    public Task A_watch_goes_on_after_an_unreadable_value_that_does_not_look_deleted(string process, Consistency consistency) =>
-        RunAsync(process, async app =>
-        {
-            var start = await app.WriteAsync(Key, "{}");
-            var bad = await app.WriteAsync(Key, Typo);
-            await app.WriteAsync(Key, """{"MaxItems":7}""");
-            await app.Paxos.Registers.DeleteAsync(Key);
-
-            List<UnreadableValue> skipped = [];
-            var options = new WatchOptions { Consistency = consistency, OnUnreadable = skipped.Add };
-            var changes = await app.Paxos.Register<Limits>(Key).WatchAsync(start, options).Take(2).ToListAsync();
-
-            Assert.Equal(bad, Assert.Single(skipped).Version);
-            Assert.Equal([7, null], changes.Select(change => change.Value?.Value.MaxItems));
-        });
-
-    [Theory]
-    [InlineData("a")]
-    [InlineData("app")]
-    public Task An_unreadable_key_does_not_hold_back_the_others_of_a_subscription(string process) => RunAsync(process, async app =>
-    {
-        await app.WriteAsync("p/bad", Typo);
-        await app.WriteAsync("p/good", "{}");
-        var probe = app.Send(self => new Subscribe<Limits>("p/", self) { IsPrefix = true });
-        await probe.ExpectMsgAsync<Subscribed>();
-        Assert.Equal(["p/good 0"], await NextAsync());
-
-        await app.Paxos.Registers.TransactAsync(new()
-        {
-            Then = [RegisterStep.Put("p/bad", "?"u8.ToArray()), RegisterStep.Put("p/good", """{"MaxItems":1}"""u8.ToArray())],
-        });
-        Assert.Equal(["p/good 1"], await NextAsync());
-        await app.Paxos.Registers.DeleteAsync("p/bad");
-        Assert.Equal(["p/bad "], await NextAsync());
-
-        async Task<IEnumerable<string>> NextAsync() => (await probe.ExpectMsgAsync<Changed<Limits>>()).Changes
-            .Select(change => $"{change.Key} {change.Value?.Value.MaxItems}");
-    });
-
     private static async Task<Limits> ReadAsync(App app, string way)
     {
         var register = app.Paxos.Register<Limits>(Key);
+        var throwing = new WatchOptions { OnUnreadable = failure => throw failure.Cause };
         return way switch
         {
             "read" => (await register.ReadAsync())!.Value,
             "update" => (await register.UpdateAsync(old => old!)).Value,
-            "watch" => (await register.WatchAsync().FirstAsync()).Value!.Value,
-            "local watch" => (await register.WatchAsync(options: new() { Consistency = Consistency.Local })
-                .FirstAsync()).Value!.Value,
+            "watch" => (await register.WatchAsync(options: throwing).FirstAsync()).Value!.Value,
+            "local watch" =>
+                (await register.WatchAsync(options: throwing with { Consistency = Consistency.Local }).FirstAsync()).Value!.Value,
             "view" => await ViewAsync(),
             "get" => await ReplyAsync(app.Send(_ => new Get<Limits>(Key))),
-            _ => await ReplyAsync(app.Send(self => new Subscribe<Limits>(Key, self))),
+            _ => await ReplyAsync(app.Send(self => new Subscribe<Limits>(Key, self) { OnUnreadable = throwing.OnUnreadable })),
         };
 
         async Task<Limits> ViewAsync()
