@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
+using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
@@ -99,6 +100,44 @@ public sealed class WatchPaceSpec
         Assert.False(next.IsCompleted);
         cluster.Network.Heal();
         Assert.Equal($"Put k {written.Version}", await next);
+    });
+
+    [Fact]
+    public Task An_open_watch_reads_on_from_the_history_of_a_peers_snapshot() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(
+            "paxos.log { snapshot-every-slots = 10, snapshot-soonest-slots = 10, retain-slots = 1, watch-buffer = 3 }");
+        await using var watch = Watch(cluster, "k", after: null);
+        await NextAsync(watch);
+        var chunks = cluster.Network.Watch<SnapshotChunk>(to: "a");
+        cluster.Network.Partition(["a"], ["b", "c"]);
+        await cluster.LeaderAsync(except: "a");
+        List<string> expected = [];
+        while (expected.Count < 35)
+            expected.Add($"Put k {(await cluster["b"].Registers.WriteAsync("k", Value)).Version}");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        cluster.Network.Heal();
+        foreach (var each in expected)
+            Assert.Equal(each, await NextAsync(watch));
+        Assert.NotEqual(0, chunks.Fired);
+    });
+
+    [Fact]
+    public Task Stalled_watches_hold_the_limit_plus_one_event_each_and_lose_nothing() => VirtualTime.RunAsync(async () =>
+    {
+        const int Limit = 100_000, Stalled = 200, EventBytes = 300;
+        await using var cluster = await Simulated.StartAsync($"paxos.log.watch-buffer-bytes = {Limit}", nodes: 1);
+        var watches = Enumerable.Range(0, Stalled).Select(_ => Watch(cluster, "k", after: null)).ToList();
+        await Task.WhenAll(watches.Select(NextAsync));
+        var written = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => cluster["a"].Registers.WriteAsync("k", Value)));
+        var memory = cluster["a"].Settings.Buffers.Watches;
+        await cluster.UntilAsync(() => memory.Bytes >= Limit, "the buffer is full");
+        Assert.InRange(memory.Bytes, Limit, Limit + (Stalled * EventBytes));
+        foreach (var version in written.Select(write => write.Version).Order())
+            Assert.Equal($"Put k {version}", await NextAsync(watches[0]));
+        foreach (var watch in watches)
+            await watch.DisposeAsync();
+        Assert.Equal(0, memory.Bytes);
     });
 
     [Fact]

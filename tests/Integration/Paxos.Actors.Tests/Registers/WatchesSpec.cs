@@ -19,8 +19,8 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
     {
         var defaults = PaxosExtension.DefaultConfig();
         supervisor = CreateTestProbe();
-        watches = supervisor.ChildActorOf(
-            WatchesActor.Props(new LogSection(defaults.GetConfig("paxos.log"), defaults.GetConfig("paxos.election"))));
+        var settings = new LogSection(defaults.GetConfig("paxos.log"), defaults.GetConfig("paxos.election"));
+        watches = supervisor.ChildActorOf(WatchesActor.Props(settings, new HistoryLimits(Revisions: 10_000, Bytes: long.MaxValue)));
     }
 
     [Fact]

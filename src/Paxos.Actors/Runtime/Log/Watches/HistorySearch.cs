@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Log;
 
@@ -33,15 +32,19 @@ internal sealed class HistorySearch(WatchHistory history)
         if (largeCommands.TryGetValue(first, out var command))
             return command;
         List<(string Topic, Value Notification)> all = [];
+        var bytes = 0L;
         for (var each = start; each < position; each++)
+        {
             all.AddRange(NotificationsOf(history[each]));
-        command = new Notified(first.Index, "", default) { Set = new TransactionChanges(all) };
+            bytes += WatchHistory.ItemBytes + WatchHistory.SizeOf(history[each]);
+        }
+        command = new Notified(first.Index, "", default) { Set = new NotificationList(all, bytes) };
         if (all.Count > INotificationSet.MaxEager)
             largeCommands.Add(first, command);
         return command;
     }
 
-    /// <summary>Returns the watcher's commands after the index, lazily. The history must have them, and must not change meanwhile.</summary>
+    /// <summary>Returns the watcher's commands after the index, lazily. The history must have them, and must not change.</summary>
     public IEnumerable<Notified> CommandsOf(Watcher watcher, ulong after)
     {
         foreach (var index in history.Count - history.FirstAfter(after) <= MaxScanned ? Scan(watcher, after) : LookUp(watcher, after))

@@ -44,12 +44,11 @@ internal sealed class WatchesActor : UntypedActor, IWithTimers
     // The watchers have all notifications up to this index.
     private ulong through;
 
-    /// <param name="maxBytes">This group's share of the memory for the history.</param>
     /// <param name="memory">Limits the bytes that wait for all watchers of the node. Null: there is no such limit.</param>
-    public WatchesActor(LogSection settings, long maxBytes, SharedBuffer? memory)
+    public WatchesActor(LogSection settings, HistoryLimits limits, SharedBuffer? memory)
     {
         this.settings = settings;
-        history = new WatchHistory(new HistoryLimits(settings.WatchHistoryEvents, settings.WatchHistoryBytes, maxBytes));
+        history = new WatchHistory(limits);
         search = new HistorySearch(history);
         pins = new WatchPins(memory);
     }
@@ -195,6 +194,6 @@ internal sealed class WatchesActor : UntypedActor, IWithTimers
 
     private sealed record Unwatch(Watcher Watcher) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    public static Props Props(LogSection settings, long maxBytes = long.MaxValue, SharedBuffer? memory = null) =>
-        LocalProps.Create(() => new WatchesActor(settings, maxBytes, memory));
+    public static Props Props(LogSection settings, HistoryLimits limits, SharedBuffer? memory = null) =>
+        LocalProps.Create(() => new WatchesActor(settings, limits, memory));
 }
