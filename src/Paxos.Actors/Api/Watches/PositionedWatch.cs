@@ -27,7 +27,7 @@ internal sealed class PositionedWatch<TRaw, TEvent>(
                 var step = stepOf(raw);
                 var isReset = step.Kind == RegisterEventKind.Reset;
                 // A client that follows a restore gets a reset from its new source.
-                var mayBeNew = isFirst || (isReset && cursor.Position is not { IsInReset: true });
+                var mayBeNew = isFirst || (isReset && step.Revision != cursor.Position?.Revision);
                 mustReopen = mayBeNew && source() is { } current && !cursor.Follow(current) && !isReset;
                 // This node may never reach the consumer's revision, so only a linearizable reset is sure to come.
                 if (isFirst && asked.IsLocal && cursor.IsBehind(step))
