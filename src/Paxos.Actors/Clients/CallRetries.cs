@@ -41,8 +41,10 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
         Dictionary<ServiceRoute, SelectedMember>? moved = null;
         foreach (var route in some)
         {
-            if (routes.Update(route, now) is { } left)
-                (moved ??= []).Add(route, left);
+            if (routes.Update(route, now) is not { } left)
+                continue;
+            (moved ??= []).Add(route, left);
+            sender.Watches.Leave(left.Address, route);
         }
         if (moved is null)
             return;
@@ -60,6 +62,7 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
     public void Leave(SelectedMember left, bool isFailing, TimeSpan now)
     {
         routes.Forget(left.Address);
+        sender.Watches.Leave(left.Address, route: null);
         foreach (var call in pending.Where(call => call.SentTo == left.Address))
             Move(call, isFailing ? now : now + GraceOf(left));
         sender.Requeue();

@@ -23,6 +23,8 @@ internal sealed class CallSender(
     /// <summary>The number of the last message with calls.</summary>
     public ulong LastMessage { get; private set; }
 
+    public HeldWatches Watches { get; } = new(pending);
+
     public bool HasWaiting => forHome.Count > 0 || forDetours.Count > 0;
 
     /// <summary>
@@ -112,9 +114,16 @@ internal sealed class CallSender(
         }
     }
 
-    public void Ping(Address place, TimeSpan now)
+    public void SendWatchNotices(TimeSpan now)
+    {
+        foreach (var (member, notice) in Watches.TakeNotices())
+            Ping(members.PlaceOf(member), now, notice);
+    }
+
+    public void Ping(Address place, TimeSpan now, Proto.WatchNotice? notice = null)
     {
         var question = New();
+        question.Watches = notice;
         (question.SentTo, question.AskedAtMs) = (place.ToString(), (ulong)now.TotalMilliseconds);
         question.Services.Add(routes.Asked);
         members.Links.To(place).Tell(new Calls(question), context.Self);
@@ -127,6 +136,7 @@ internal sealed class CallSender(
         if (call.FirstSentTo is not null && call.Done.IsCompleted)
             return null;
         call.Refusal = null;
+        Watches.OnSent(call, member.Address);
         if (call.SentTo is null)
         {
             (call.SentTo, call.FirstSentTo, call.SentAt, call.RepeatAt, call.Copies) = (member.Address, member.Address, now, null, 1);

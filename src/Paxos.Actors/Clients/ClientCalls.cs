@@ -31,7 +31,6 @@ internal sealed class ClientCalls
     /// <param name="clock">The clock for sessions and leases. Null: the platform's.</param>
     public ClientCalls(ActorSystem system, ClientSettings settings, TimeProvider? clock)
     {
-        Patience = settings.OperationTimeout * 2;
         cluster = new KnownCluster();
         clusterName = settings.Cluster;
         actor = system.ActorOf(PaxosClientActor.Props(settings, cluster), ActorName);
@@ -41,9 +40,6 @@ internal sealed class ClientCalls
         var platform = Platform.Of(system);
         Sessions = new SessionContext(settings.OperationTimeout, settings.SessionMaxInFlight, clock ?? platform.Time, platform, ended);
     }
-
-    /// <summary>The timeout of a watch whose member no longer serves the group.</summary>
-    public TimeSpan Patience { get; }
 
     public SessionContext Sessions { get; }
 
@@ -184,6 +180,13 @@ internal sealed class ClientCalls
             static pending => ((PendingCall)pending!).Fail(PaxosClientActor.GivenUp((PendingCall)pending, "the actor system ended")), pending).ConfigureAwait(false);
         var reply = await pending.Done.ConfigureAwait(false);
         return reply.Failed is { } failed ? throw CallFailure.FromProto(failed) : reply;
+    }
+
+    /// <summary>Lets the member forget the watch.</summary>
+    public void EndWatch(ulong id)
+    {
+        if (!ended.IsCancellationRequested)
+            actor.Tell(new WatchEnded(id), ActorRefs.NoSender);
     }
 
     private void ThrowIfEnded()

@@ -53,12 +53,15 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeP
         }
         finally
         {
-            Volatile.Write(ref idleSince, time.GetTimestamp());
+            Keep();
             Interlocked.Exchange(ref isBusy, 0);
             if (ending.IsCancellationRequested)
                 LetGo();
         }
     }
+
+    /// <summary>Restarts the idle time.</summary>
+    public void Keep() => Volatile.Write(ref idleSince, time.GetTimestamp());
 
     /// <summary>Ends the watch if the app has requested no events for this long. Returns true if the watch was ended.</summary>
     public bool TryEnd(TimeSpan idle)

@@ -10,23 +10,27 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
     // Applies to the watches of the apps, and separately to those that their library opens for keys and locks.
     private const int MaxWatches = 100_000;
 
-    // Each call is checked for the key that it names. So it must not continue a watch of another key.
-    private readonly Dictionary<(ulong Caller, ulong Watch, string Key, User? User, bool IsInternal), OpenWatch> watches = [];
+    private readonly Dictionary<(ulong Caller, ulong Watch), Held> watches = [];
     private int internalWatches;
 
     public void EndAll()
     {
-        foreach (var watch in watches.Values)
-            watch.Dispose();
+        foreach (var held in watches.Values)
+            held.Watch.Dispose();
     }
 
     public void EndIdle(TimeSpan idle)
     {
-        foreach (var (key, _) in watches.Where(watch => watch.Value.TryEnd(idle)).ToList())
-        {
-            watches.Remove(key);
-            internalWatches -= key.IsInternal ? 1 : 0;
-        }
+        foreach (var (key, _) in watches.Where(each => each.Value.Watch.TryEnd(idle)).ToList())
+            End(key);
+    }
+
+    public void OnNotice(ulong caller, Proto.WatchNotice notice)
+    {
+        foreach (var id in notice.Ended)
+            End((caller, id));
+        foreach (var id in notice.Kept)
+            watches.GetValueOrDefault((caller, id))?.Watch.Keep();
     }
 
     /// <param name="begin">Begins the watch after the given index. Null: the watch begins with a reset.</param>
@@ -45,9 +49,9 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
 
     private OpenWatch WatchOf(ulong caller, User? user, Proto.WatchNext asked, Func<ulong?, IAsyncEnumerable<Proto.WatchEvent>> begin)
     {
-        var key = (caller, asked.Id, asked.Key, user, asked.IsInternal);
-        if (watches.TryGetValue(key, out var open))
-            return open;
+        // Each call is checked for the key that it names. So it must not continue a watch of another key.
+        if (watches.TryGetValue((caller, asked.Id), out var held))
+            return held.Key == asked.Key && Equals(held.User, user) ? held.Watch : throw new WatchLostException();
         if (asked.Page > 0)
             throw new WatchLostException();
         if ((asked.IsInternal ? internalWatches : watches.Count - internalWatches) >= MaxWatches)
@@ -55,8 +59,19 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
             throw new NotAppliedException(
                 NotAppliedReason.Overloaded, $"This node has reached its limit of {MaxWatches} watches. Watch at another node.");
         }
-        open = watches[key] = new OpenWatch(begin(asked.HasAfter ? asked.After : null), time);
+        var open = new OpenWatch(begin(asked.HasAfter ? asked.After : null), time);
+        watches.Add((caller, asked.Id), new Held(open, asked.Key, user, asked.IsInternal));
         internalWatches += asked.IsInternal ? 1 : 0;
         return open;
     }
+
+    private void End((ulong Caller, ulong Watch) key)
+    {
+        if (!watches.Remove(key, out var held))
+            return;
+        held.Watch.Dispose();
+        internalWatches -= held.IsInternal ? 1 : 0;
+    }
+
+    private sealed record Held(OpenWatch Watch, string Key, User? User, bool IsInternal);
 }

@@ -86,11 +86,16 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
             case PendingCall call:
                 OnCall(call);
                 break;
+            case WatchEnded ended:
+                sender.Watches.End(ended.Id);
+                break;
             // The calls that were already in the mailbox are handled before Flush, so they share one message.
             case Flush:
                 isFlushing = false;
                 if (Home is not null && sender.SendWaiting(Home, Monotonic) is { } delay && !Timers.IsTimerActive(Flush.Instance))
                     Timers.StartSingleTimer(Flush.Instance, Flush.Instance, delay);
+                if (sender.Watches.HasNotices)
+                    sender.SendWatchNotices(Monotonic);
                 break;
             case Replies { Content: var replies } when replies.Caller == sender.Number:
                 OnReplies(replies, Sender);
@@ -123,6 +128,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         if (observer?.RefusesCall() != true && pending.TryAdd(call, Monotonic))
         {
             call.Route = routes.Use(Services.Of(call.Call), Monotonic);
+            sender.Watches.OnCall(call);
             sender.Enqueue(call);
             return;
         }
@@ -133,7 +139,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private void FlushSoon()
     {
-        if (Home is null || isFlushing || !sender.HasWaiting)
+        if (isFlushing || !(sender.Watches.HasNotices || (Home is not null && sender.HasWaiting)))
             return;
         isFlushing = true;
         Self.Tell(Flush.Instance);
@@ -249,6 +255,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         while (pending.TakeExpired(Monotonic) is { } expired)
             Expire(expired);
         sender.Requeue();
+        sender.Watches.OnTick(Monotonic);
         routes.Lost(Monotonic).ForEach(address => Leave(address, isFailing: true));
         routes.OnTick(pending, Monotonic);
         retries.RepeatStranded(Monotonic);

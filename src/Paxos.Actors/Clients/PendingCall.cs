@@ -56,6 +56,9 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     public bool IsWatch =>
         call.CallCase is Proto.Call.CallOneofCase.Watch or Proto.Call.CallOneofCase.MachineWatch or Proto.Call.CallOneofCase.Wait;
 
+    /// <summary>Null: the call asks for no events of a watch.</summary>
+    public Proto.WatchNext? Watch => call.Watch ?? call.MachineWatch?.Next;
+
     public bool IsOfDecision => call.CallCase is Proto.Call.CallOneofCase.Decide or Proto.Call.CallOneofCase.Read;
 
     public bool IsWaiting { get; set; }

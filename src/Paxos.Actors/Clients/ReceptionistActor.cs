@@ -70,6 +70,9 @@ internal sealed class ReceptionistActor(
     {
         switch (message)
         {
+            case Calls { Content: { Items.Count: 0, Watches: { } notice } told }:
+                watches.OnNotice(told.Caller, notice);
+                break;
             case Calls { Content.Items.Count: 0 } asked:
                 SendStatus(asked.Content);
                 break;

@@ -38,6 +38,8 @@ internal sealed class FakeMember
 
     public ulong Messages => last?.Message ?? 0;
 
+    public List<ulong> EndedWatches { get; } = [];
+
     public int Pings { get; private set; }
 
     /// <summary>Returns the reply to a call, or null to leave the call open.</summary>
@@ -119,6 +121,7 @@ internal sealed class FakeMember
             if (calls.Items.Count == 0)
             {
                 member.Pings++;
+                member.EndedWatches.AddRange(calls.Watches?.Ended ?? []);
                 replies.Leader = member.Leader;
                 replies.ClockMs = member.ClockMs;
                 replies.SentTo = member.ReachedAt;
