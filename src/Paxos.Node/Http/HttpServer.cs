@@ -107,7 +107,10 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
             AddLiveHeaders = headers => headers[RepeatHeaders.Clock] = RepeatHeaders.ReadClock(),
         }.Map(app);
         if (setup.Registers is { } registers)
-            new RegisterRoutes(registers, HasLeader, setup.Time, app.Lifetime.ApplicationStopping).Map(app);
+        {
+            var watch = new RegisterWatch(registers, HasLeader, setup.LogRules, setup.Time, app.Lifetime.ApplicationStopping);
+            new RegisterRoutes(registers, watch).Map(app);
+        }
         if (setup.Lists is { } lists)
             new ListRoutes(lists).Map(app, new RetirementRoute(lists, audit));
         if (setup.Members is { } members)

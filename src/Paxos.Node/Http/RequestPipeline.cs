@@ -1,3 +1,4 @@
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 
 namespace Paxos.Node.Http;
@@ -16,7 +17,7 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
         Responses.Protect(context);
         if ((clients.Refuse(context) ?? browsers.Refuse(context.Request) ?? RefuseForeign(context.Request)) is { } problem)
         {
-            await problem.WriteAsync(context);
+            await RefuseAsync(context, problem);
         }
         else if (!pages.Sent(context.Request) || !NodePages.Admit(context))
         {
@@ -35,6 +36,9 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
         else
             await next(context);
     }
+
+    private static Task RefuseAsync(HttpContext context, Problem problem) =>
+        EventSourceRetry.AppliesTo(context.Request, problem) ? EventSourceRetry.WriteAsync(context, problem) : problem.WriteAsync(context);
 
     // This process may have taken over the address since the caller's probe.
     private Problem? RefuseForeign(HttpRequest request) =>
@@ -55,6 +59,11 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
             // The router, the access rules and the handlers all see the raw path. The implicit conversion from a string would decode it.
             context.Request.Path = new PathString(path);
             await next(context);
+        }
+        catch (PaxosException e) when (!context.Response.HasStarted && Problem.From(e) is { } problem
+            && EventSourceRetry.AppliesTo(context.Request, problem))
+        {
+            await EventSourceRetry.WriteAsync(context, problem);
         }
         catch (Exception e)
         {

@@ -48,7 +48,7 @@ def expect(ours, theirs, what):
 
 
 def our_events(response):
-    """Returns the changes of each revision. The ids of the events must mark the same ends as the field "more"."""
+    """Returns the changes of each revision."""
     revisions, changes, fields = [], [], {}
     for line in response:
         name, _, text = line.decode().strip().partition(": ")
@@ -57,8 +57,8 @@ def our_events(response):
             continue
         event = json.loads(text)
         changes.append((fields["event"], b64(event["key"]), event["value"] or ""))
-        assert ("id" in fields) != ("more" in event), fields
-        if "id" in fields:
+        assert fields["id"] == event["position"], fields
+        if "more" not in event:
             revisions.append(changes)
             changes = []
         fields = {}

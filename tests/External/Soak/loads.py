@@ -191,7 +191,7 @@ class Loads:
         with begin(node, 'GET', f'/v1/registers/{key}?watch=true') as client, contextlib.suppress(OSError):
             if not client.recv(KIB).startswith(b'HTTP/1.1 200'):
                 return
-            event = f'id: {self.put(node, key).version}\n'.encode()
+            event = f'"version":{self.put(node, key).version},'.encode()
             # After a reset, this event never comes.
             client.settimeout(5)
             while event not in seen and len(seen) < 8 * MIB and (more := client.recv(MIB)):

@@ -71,6 +71,7 @@ public sealed class CommandLineTests
     [InlineData("NAME=HOST: the authority uses the file authority.pem. Choose another name.", "certificates", "d", "authority")]
     [InlineData("--certificate: there is no file 'no-such.pem'", "lock", "x", "--certificate", "no-such.pem", "--", "true")]
     [InlineData("--from: 'x' is no revision", "watch", "color", "--from", "x")]
+    [InlineData("--from: '4-00ab' is no revision or position", "watch", "color", "--from", "4-00ab")]
     [InlineData("--keys: '0' is no whole number", "bench", "--keys", "0")]
     [InlineData("--clients: '0' is no whole number", "bench", "--clients", "0")]
     [InlineData("paxos lock: COMMAND is missing.", "lock", "reports")]

@@ -65,8 +65,8 @@ public sealed class HungEndpointTests : IAsyncLifetime, IDisposable
         using var node = new NodeClient();
         using var stop = new CancellationTokenSource();
         var told = new TaskCompletionSource<WatchReport>();
-        var watch = new WatchClient(
-            node, [new Uri(Hung), new Uri(server.Url)], "color", isPrefix: false, from: null, report => Task.FromResult(told.TrySetResult(report)), (_, _) => Task.CompletedTask);
+        var streams = new WatchStreams(node, "color", isPrefix: false, from: null, report => Task.FromResult(told.TrySetResult(report)));
+        var watch = new WatchClient(node, [new Uri(Hung), new Uri(server.Url)], streams, _ => Task.CompletedTask);
 
         var watching = watch.RunAsync(stop.Token);
 

@@ -89,15 +89,16 @@ public sealed class WatchCommandTests : TwoServers, IDisposable
     }
 
     [Fact]
-    public async Task A_watch_that_no_node_serves_ends_and_says_why()
+    public async Task A_watch_waits_at_its_start_if_the_nodes_answer_but_cannot_serve()
     {
         (First.Failure, Second.Failure) = (Refusal(), Refusal());
+        _ = WatchAsync("color", from: null, isPrefix: false);
+        await Eventually.HoldsAsync(() => Task.FromResult(!moves.IsEmpty), () => "the watch did not warn");
 
-        var run = await CommandLineRun.Of("watch", "color", "--endpoints", Endpoints);
+        Second.Failure = null;
 
-        Assert.Equal(2, run.ExitCode);
-        Assert.Contains("no node can serve the watch now", run.Error);
-        Assert.Contains($"{Servers[1].Url}: no leader", run.Error);
+        await ToldAsync("reset 0 color");
+        Assert.Contains($"{Servers[1].Url}: no leader", Assert.Single(moves));
     }
 
     private static NotAppliedException Refusal() => new(NotAppliedReason.NoQuorum, "no leader");
@@ -105,24 +106,16 @@ public sealed class WatchCommandTests : TwoServers, IDisposable
     private Task<Outcome> WatchAsync(string what, ulong? from, bool isPrefix = true) => Task.Run(async () =>
     {
         using var node = new NodeClient();
-        var client = new WatchClient(
-            node,
-            [.. Servers.Select(server => new Uri(server.Url))],
-            what,
-            isPrefix,
-            from,
-            e =>
-            {
-                told.Enqueue($"{e.Event} {e.Revision} {e.Key}");
-                return Task.CompletedTask;
-            },
-            (endpoint, why) =>
-            {
-                moves.Enqueue($"{endpoint}: {why}");
-                return Task.CompletedTask;
-            });
+        var streams = new WatchStreams(node, what, isPrefix, from, e => Add(told, $"{e.Event} {e.Revision} {e.Key}"));
+        var client = new WatchClient(node, [.. Servers.Select(server => new Uri(server.Url))], streams, why => Add(moves, why));
         return await client.RunAsync(stop.Token);
     });
+
+    private static Task Add(ConcurrentQueue<string> lines, string line)
+    {
+        lines.Enqueue(line);
+        return Task.CompletedTask;
+    }
 
     private Task ToldAsync(params string[] lines) =>
         Eventually.HoldsAsync(() => Task.FromResult(told.SequenceEqual(lines)), () => $"told: {string.Join(", ", told)}; moves: {string.Join(", ", moves)}");

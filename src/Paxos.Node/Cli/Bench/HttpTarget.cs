@@ -30,8 +30,9 @@ internal sealed class HttpTarget(NodeClient node) : IBenchTarget
     {
         while (true)
         {
-            // The client resumes a stream that ends. It returns only if no node serves the watch from the start.
-            var outcome = await new WatchClient(node, endpoints, key, isPrefix: false, from: null, Tell, Moved).RunAsync(ct);
+            // The client resumes a stream that ends. It returns only if no node answers at the start.
+            var streams = new WatchStreams(node, key, isPrefix: false, from: null, Tell);
+            var outcome = await new WatchClient(node, endpoints, streams, Warn).RunAsync(ct);
             watch.OnBreak(string.Join(';', outcome.Said));
             await Task.Delay(PauseBeforeReopening, ct);
         }
@@ -45,7 +46,7 @@ internal sealed class HttpTarget(NodeClient node) : IBenchTarget
             return Task.CompletedTask;
         }
 
-        Task Moved(Uri endpoint, string why)
+        Task Warn(string why)
         {
             watch.OnBreak(why);
             return Task.CompletedTask;

@@ -66,5 +66,9 @@ internal abstract record Answer
     public sealed record Unknown(string Detail) : Unsettled(Detail);
 
     /// <summary>No node has received the request.</summary>
-    public sealed record Unreachable(string Detail) : Unsettled(Detail);
+    public sealed record Unreachable(string Detail) : Unsettled(Detail)
+    {
+        /// <summary>True if a server is there, but has refused the probe because of its load.</summary>
+        public bool IsBusy { get; init; }
+    }
 }

@@ -88,7 +88,10 @@ internal sealed class NodeClient : IDisposable
             if (WhyForeign(theirs) is not { } why)
                 return null;
             return new Answer.Unreachable(
-                response.IsSuccessStatusCode ? why : (await ProblemAsync(response, ct))?.Detail ?? NotANode(response));
+                response.IsSuccessStatusCode ? why : (await ProblemAsync(response, ct))?.Detail ?? NotANode(response))
+            {
+                IsBusy = response.StatusCode == HttpStatusCode.TooManyRequests,
+            };
         }
         catch (Exception e) when (Failed(e, ct) is { } failed)
         {

@@ -69,7 +69,7 @@ internal sealed record DoctorGroup(string Group, string Protocol, IReadOnlyList<
 internal sealed record DoctorProblem(string Problem, string WayOut);
 
 /// <param name="Event">put, delete or reset.</param>
-/// <param name="Revision">With <c>--from</c>, a later watch begins after this revision.</param>
+/// <param name="Revision">One less than that of the change, if more changes follow.</param>
 /// <param name="Version">0 in a reset: the register does not exist.</param>
 /// <param name="Value">In base64.</param>
 internal sealed record WatchReport(string Event, ulong Revision, string Key, ulong Version, ReadOnlyMemory<byte>? Value)
@@ -77,4 +77,7 @@ internal sealed record WatchReport(string Event, ulong Revision, string Key, ulo
     /// <summary>True if more changes of this revision follow.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool More { get; init; }
+
+    /// <summary>With <c>--from</c>, a later watch prints exactly the later events, or a reset.</summary>
+    public required string Position { get; init; }
 }

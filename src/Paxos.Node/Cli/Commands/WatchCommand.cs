@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Paxos.Actors.Registers;
 using Paxos.Node.Client;
 using Paxos.Node.Http;
 
@@ -15,51 +16,47 @@ internal static class WatchCommand
         var prefix = RegisterArguments.Prefix("Watch all registers whose keys begin with P. \"\" means all registers");
         var from = new Option<string?>("--from")
         {
-            Description = "Print only changes after this revision of an earlier put or delete [default: begin with the current values]",
-            HelpName = "REV",
+            Description = "Print only changes after this position, version or revision [default: begin with the current values]",
+            HelpName = "POSITION",
         };
         var local = new Option<bool>("--local") { Description = "Begin with the node's own copy, which may be out of date" };
+        var positions = new Option<bool>("--positions") { Description = "Begin each line with its position, which --from takes" };
         return ClientCommand.Create(
             "watch",
             "Print the changes of registers until Ctrl-C, one per line: put|delete|reset REVISION KEY VALUE",
-            [key, prefix, from, local],
+            [key, prefix, from, local, positions],
             (parsed, run, ct) =>
             {
                 var (what, isPrefix) = RegisterArguments.KeyOrPrefix(parsed, key, prefix);
-                return RunAsync(run, what, isPrefix, Revision(parsed.GetValue(from)), parsed.GetValue(local), ct);
+                var after = Position(parsed.GetValue(from));
+                return RunAsync(run, what, isPrefix, after, parsed.GetValue(local), parsed.GetValue(positions), ct);
             });
     }
 
-    private static async Task<int> RunAsync(ClientRun run, string what, bool isPrefix, ulong? from, bool isLocal, CancellationToken ct)
+    private static async Task<int> RunAsync(
+        ClientRun run, string what, bool isPrefix, WatchPosition? from, bool isLocal, bool showsPositions, CancellationToken ct)
     {
         using var node = run.Connect();
         var output = new StandardOutput(run.Terminal.Process.Output);
-        var client = new WatchClient(
-            node,
-            run.Endpoints,
-            what,
-            isPrefix,
-            from,
-            e => output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(e, TerminalJson.Line.WatchReport) : Printable.Line(Line(e))),
-            (endpoint, why) => run.Error.WriteLineAsync(
-                $"{run.Name}: {endpoint.ToText()} has stopped sending changes ({why}). The watch continues at another node."))
-        {
-            IsLocal = isLocal,
-        };
+        var streams = new WatchStreams(node, what, isPrefix, from, e => output.WriteLineAsync(Format(e))) { IsLocal = isLocal };
+        var client = new WatchClient(node, run.Endpoints, streams, why => run.Error.WriteLineAsync(Printable.Line($"{run.Name}: {why}")));
         try
         {
             var watching = client.RunAsync(ct);
             if (await Task.WhenAny(watching, output.WhenClosed) != watching)
                 return ExitCode.BrokenPipe;
-            var outcome = await watching;
-            return await run.FailReadAsync(
-                outcome, "the watch got no answer. Watching again is safe:", "no node can serve the watch now. Try again later, or another node:");
+            const string NotServed = "no node serves the watch:";
+            return await run.FailReadAsync(await watching, NotServed, NotServed);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
             // Ctrl-C is the normal end of a watch.
             return ExitCode.Done;
         }
+
+        string Format(WatchReport e) => run.Json
+            ? JsonSerializer.Serialize(e, TerminalJson.Line.WatchReport)
+            : Printable.Line(showsPositions ? $"{e.Position} {Line(e)}" : Line(e));
     }
 
     private static string Line(WatchReport e)
@@ -68,11 +65,15 @@ internal static class WatchCommand
         return string.Create(CultureInfo.InvariantCulture, $"{e.Event} {(e.More ? e.Version : e.Revision)} {e.Key}{value}");
     }
 
-    private static ulong? Revision(string? text)
+    private static WatchPosition? Position(string? text)
     {
         if (text is null)
             return null;
-        return TypedNumber.Parse(text)
-            ?? throw new UsageException($"--from: '{text}' is no revision. Use the whole number that a watch prints after put or delete.");
+        if (TypedNumber.Parse(text) is { } revision)
+            return revision;
+        return WatchPosition.TryParse(text.Trim().Trim('"'), out var position)
+            ? position
+            : throw new UsageException(
+                $"--from: '{text}' is no revision or position. Use a position that --positions or --json prints, or a version.");
     }
 }

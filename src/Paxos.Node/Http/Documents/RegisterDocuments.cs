@@ -8,9 +8,13 @@ namespace Paxos.Node.Http;
 /// <param name="Value">In base64. Null: the register does not exist.</param>
 internal sealed record RegisterDocument(string Key, ulong Version, ReadOnlyMemory<byte>? Value)
 {
-    /// <summary>Only set in events that may lack an id: in the reset of a prefix, and with <see cref="More"/>.</summary>
+    /// <summary>Only set in an event: the revision of the change or the reset.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ulong? Revision { get; init; }
+
+    /// <summary>Only set in an event: its <see cref="WatchPosition"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Position { get; init; }
 
     /// <summary>True if more changes of this revision follow.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -5,42 +5,58 @@ using Paxos.Actors.Registers;
 
 namespace Paxos.Node.Http;
 
-/// <summary>
-/// Writes server-sent events. A client resumes after the last <c>id</c> that it received. So an event has an id only if everything up to
-/// its revision has been sent.
-/// </summary>
+/// <summary>Writes server-sent events. A client resumes after the last <c>id</c> that it received.</summary>
+/// <param name="allTakePositions">False: a node of 0.4.0 may get the next request, and refuses any id but a revision.</param>
 /// <param name="clientHasId">The client has an id to resume after.</param>
-internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, bool clientHasId)
+internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, Func<bool> allTakePositions, bool clientHasId)
 {
     /// <summary>
-    /// A larger value is encoded and sent in pieces, so that a slow client holds no copy of it. Base64 has no padding after a multiple of 3.
+    /// A larger value is encoded and sent in pieces, so that a slow client holds no copy of it. Base64 pads no multiple of 3.
     /// </summary>
     public const int PieceBytes = 24 * 1024;
 
     private const string ValueBegins = "\"value\":\"";
 
-    // Only the next event shows whether this one ends the reset of a prefix.
+    // The last key of a prefix's reset gets the position of the whole reset, because a client may store only the positions of events.
     private RegisterEvent? heldReset;
+
+    public static string Comment(string text) => $": {text.ReplaceLineEndings(" ")}\n\n";
 
     public async Task WriteAsync(RegisterEvent e, CancellationToken ct)
     {
+        var isProgress = e.Kind == RegisterEventKind.Progress;
         if (heldReset is { } reset)
-            await WriteAsync(reset, isComplete: e.Kind != RegisterEventKind.Reset, ct);
+            await WriteEventAsync(isProgress ? reset with { Position = e.Position } : reset, ct);
         heldReset = isPrefix && e.Kind == RegisterEventKind.Reset ? e : null;
-        if (e.Kind == RegisterEventKind.Progress)
-            await WriteCommentAsync(string.Create(CultureInfo.InvariantCulture, $"{RegisterWatch.Applied}{e.Revision}"), ct);
+        if (isProgress)
+            await WriteProgressAsync(e, ct);
         else if (heldReset is null)
-            await WriteAsync(e, isComplete: !e.HasMore, ct);
+            await WriteEventAsync(e, ct);
     }
 
-    public Task WriteCommentAsync(string text, CancellationToken ct) => WriteAsync($": {text}\n\n", ct);
+    public Task WriteCommentAsync(string text, CancellationToken ct) => WriteAsync(Comment(text), ct);
 
-    private Task WriteAsync(RegisterEvent e, bool isComplete, CancellationToken ct)
+    // The id keeps the position of an idle watch inside the history.
+    private Task WriteProgressAsync(RegisterEvent e, CancellationToken ct)
     {
-        // A reset replaces the client's state, so the client must not resume after an older id. An empty id deletes it.
-        var id = isComplete ? string.Create(CultureInfo.InvariantCulture, $"id: {e.Revision}\n") : clientHasId && !e.HasMore ? "id:\n" : "";
-        // Inside a transaction, the client keeps its id, so that it gets the whole transaction again after an interruption.
-        clientHasId = e.HasMore ? clientHasId : isComplete;
+        var id = allTakePositions() ? IdOf(e.Position) : "";
+        return WriteAsync(string.Create(CultureInfo.InvariantCulture, $": {RegisterWatch.Applied}{e.Revision}\n{id}\n"), ct);
+    }
+
+    private string IdOf(WatchPosition position)
+    {
+        var (hadId, isExact) = (clientHasId, allTakePositions());
+        // Without an id, the client keeps its last one, and gets the whole transaction again.
+        if (!isExact && position.Count > 0)
+            return "";
+        clientHasId = isExact || !position.IsInReset;
+        // An empty id deletes the last one, from which a client with a part of a reset must not resume.
+        return clientHasId ? $"id: {(isExact ? position : position.Revision)}\n" : hadId ? "id:\n" : "";
+    }
+
+    private Task WriteEventAsync(RegisterEvent e, CancellationToken ct)
+    {
+        var id = IdOf(e.Position);
         var name = e.Kind switch
         {
             RegisterEventKind.Put => RegisterWatch.Put,
@@ -49,7 +65,9 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
         };
         var document = new RegisterDocument(e.Key, e.Version, e.Value)
         {
-            Revision = e.HasMore ? e.Version : isPrefix && e.Kind == RegisterEventKind.Reset ? e.Revision : null,
+            // The CLI of 0.4.0 reads it if the id is no number.
+            Revision = WatchStep.Of(e, isPrefix).Revision,
+            Position = e.Position.ToString(),
             More = e.HasMore,
         };
         return e.Value is { Length: > PieceBytes } large
@@ -63,7 +81,7 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
     /// <param name="frame">The whole event, but with an empty value.</param>
     private async Task WriteInPiecesAsync(string frame, ReadOnlyMemory<byte> value, CancellationToken ct)
     {
-        // The key comes before the value, and no text follows it.
+        // The key comes before the value, and no text of a user follows it.
         var valueAt = frame.LastIndexOf(ValueBegins, StringComparison.Ordinal) + ValueBegins.Length;
         await WriteAsync(frame[..valueAt], ct);
         for (var at = 0; at < value.Length; at += PieceBytes)

@@ -5,8 +5,7 @@ using Paxos.Actors.Registers;
 namespace Paxos.Node.Http;
 
 /// <summary>Serves <c>/v1/registers/{key}</c> for one register, and <c>/v1/registers</c> for all registers with a prefix.</summary>
-/// <param name="stopping">Ends the watches, which would otherwise delay the stop of the server.</param>
-internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLeader, TimeProvider time, CancellationToken stopping)
+internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch watch)
 {
     public const string All = "/v1/registers";
     public const string Prefix = RequestTarget.Registers;
@@ -16,8 +15,6 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     private static readonly string[] Conditions = [HeaderNames.IfMatch, HeaderNames.IfNoneMatch];
     private static readonly string[] Consistencies = ["linearizable", "local"];
     private static readonly RequestInputs OnlyInWatch = new([], [RegisterWatch.LastEventId]);
-
-    private readonly RegisterWatch watch = new(registers, hasLeader, time, stopping);
 
     public void Map(IEndpointRouteBuilder app)
     {

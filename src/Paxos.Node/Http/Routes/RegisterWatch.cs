@@ -1,4 +1,3 @@
-using System.Globalization;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
@@ -7,7 +6,9 @@ namespace Paxos.Node.Http;
 
 /// <summary>Sends the changes of registers as server-sent events.</summary>
 /// <param name="hasLeader">Without a leader, this node receives no changes.</param>
-internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLeader, TimeProvider time, CancellationToken stopping)
+/// <param name="stopping">Ends the watches, which would otherwise delay the stop of the server.</param>
+internal sealed class RegisterWatch(
+    IRegisterStore registers, Func<bool> hasLeader, Func<ulong> logRules, TimeProvider time, CancellationToken stopping)
 {
     public const string ContentType = "text/event-stream";
     public const string LastEventId = "Last-Event-ID";
@@ -17,6 +18,9 @@ internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLead
 
     /// <summary>The comment with the revision up to which the node has applied the log.</summary>
     public const string Applied = "applied ";
+
+    // These rules are in force only if no member runs 0.4.0.
+    private const ulong RulesWithPositions = 13;
 
     // An election takes less time, so the client should watch another node.
     private static readonly TimeSpan MaxWithoutLeader = TimeSpan.FromSeconds(10);
@@ -29,7 +33,8 @@ internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLead
         var watch = (registers as ReplicatedRegisters)?.WatchAsync(keyOrPrefix, isPrefix, after, mode, ended.Token)
             ?? registers.WatchAsync(keyOrPrefix, isPrefix, after, ct: ended.Token);
         await using var events = watch.GetAsyncEnumerator(ended.Token);
-        var writer = new RegisterEventWriter(context.Response, isPrefix, clientHasId: after is not null);
+        var writer = new RegisterEventWriter(
+            context.Response, isPrefix, () => logRules() >= RulesWithPositions, clientHasId: after is not null);
         var next = events.MoveNextAsync().AsTask();
         // If the watch is refused at once, the response gets the error's status code. Otherwise the headers do not wait for the first
         // event.
@@ -44,13 +49,13 @@ internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLead
             {
                 if (Caller.Of(context)?.Loss() is { } loss)
                 {
-                    await writer.WriteCommentAsync(loss.Message.ReplaceLineEndings(" "), ended.Token);
+                    await writer.WriteCommentAsync(loss.Message, ended.Token);
                     break;
                 }
                 if (hasLeader())
                     led = time.GetTimestamp();
                 else if (events.Current.Kind == RegisterEventKind.Progress && time.GetElapsedTime(led) >= MaxWithoutLeader)
-                    throw new NotAppliedException(NotAppliedReason.NoQuorum, $"This node has known of no leader for {MaxWithoutLeader.TotalSeconds} s. Resume the watch at another node.");
+                    throw NoLeader();
                 await writer.WriteAsync(events.Current, ended.Token);
                 next = events.MoveNextAsync().AsTask();
                 // Events that arrive together are sent together.
@@ -61,7 +66,7 @@ internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLead
         catch (PaxosException e)
         {
             // The status code has been sent, so the reason follows in a comment.
-            await writer.WriteCommentAsync(e.Message.ReplaceLineEndings(" "), ended.Token);
+            await writer.WriteCommentAsync(e.Message, ended.Token);
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
         {
@@ -76,13 +81,17 @@ internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLead
         return null;
     }
 
-    private static ulong? After(HttpRequest request)
+    private static NotAppliedException NoLeader() => new(
+        NotAppliedReason.NoQuorum,
+        $"This node has known of no leader for {MaxWithoutLeader.TotalSeconds} s. Resume the watch at another node.");
+
+    private static WatchPosition? After(HttpRequest request)
     {
         var given = request.Headers[LastEventId].ToString();
         if (given.Length == 0)
             return null;
-        return ulong.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out var revision)
-            ? revision
-            : throw new ArgumentException($"{LastEventId}: '{given}' is no revision.");
+        return WatchPosition.TryParse(given, out var position)
+            ? position
+            : throw new ArgumentException($"{LastEventId}: '{given}' is no revision or position. Send the whole id of an event.");
     }
 }

@@ -77,7 +77,7 @@ export function mount(root, app) {
         return;
       problem.textContent = /** @type {Error} */ (error).message;
       // The page cannot do better with a request that is refused.
-      if (!(error instanceof ApiError) || error.status === 0 || error.status >= 500)
+      if (!(error instanceof ApiError) || [0, 429].includes(error.status) || error.status >= 500)
         setTimeout(() => signal.aborted || open(pages), retryMs);
     }
   }
@@ -140,11 +140,12 @@ export function mount(root, app) {
             open(pages);
             return;
           }
-          last = event.id ?? last;
           const item = JSON.parse(event.data);
           together.push({ ...item, name: event.name, value: item.value === null ? null : valueOf(item.value) });
           if (item.more)
             continue;
+          // Only here, because the next stream must repeat the changes that a broken one leaves in `together`.
+          last = event.id ?? last;
           // Many changes can arrive at once.
           if (waiting.length === 0)
             requestAnimationFrame(showChanges);

@@ -87,7 +87,7 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
     }
 
     [Fact]
-    public async Task An_interrupted_watcher_gets_the_whole_transaction_again()
+    public async Task An_interrupted_watcher_gets_the_rest_of_the_transaction()
     {
         using var http = new HttpClient();
         using var source = new EventSource(http, $"{server.Url}/v1/registers?prefix=w/&watch=true");
@@ -97,9 +97,10 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
         var first = await source.NextAsync();
         await source.OpenAsync();
 
-        Assert.Equal(first, await source.NextAsync());
+        var second = await source.NextAsync();
         Assert.Contains("\"more\":true", first.Data);
-        Assert.DoesNotContain("\"more\"", (await source.NextAsync()).Data);
+        Assert.StartsWith("{\"key\":\"w/2\"", second.Data);
+        Assert.DoesNotContain("\"more\"", second.Data);
     }
 
     private async Task<string> RunAsync(int exitCode, string command, string input = "")

@@ -8,15 +8,16 @@ internal sealed class EventSource(HttpClient http, string target) : IDisposable
 {
     private HttpResponseMessage? response;
     private StreamReader? reader;
-    private string lastEventId = "";
+
+    public string LastEventId { get; set; } = "";
 
     public async Task OpenAsync()
     {
         Dispose();
         using var request = new HttpRequestMessage(HttpMethod.Get, target);
         request.Headers.Add("Accept", "text/event-stream");
-        if (lastEventId.Length > 0)
-            request.Headers.Add("Last-Event-ID", lastEventId);
+        if (LastEventId.Length > 0)
+            request.Headers.Add("Last-Event-ID", LastEventId);
         response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         response.EnsureSuccessStatusCode();
         reader = new StreamReader(await response.Content.ReadAsStreamAsync());
@@ -24,12 +25,12 @@ internal sealed class EventSource(HttpClient http, string target) : IDisposable
 
     public async Task<(string Name, string Data)> NextAsync()
     {
-        var (id, name, data) = (lastEventId, "message", "");
+        var (id, name, data) = (LastEventId, "message", "");
         while (await reader!.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(20)) is { } line)
         {
             if (line.Length == 0)
             {
-                lastEventId = id;
+                LastEventId = id;
                 if (data.Length > 0)
                     return (name, data);
                 continue;

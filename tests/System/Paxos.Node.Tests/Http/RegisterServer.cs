@@ -12,13 +12,16 @@ public abstract class RegisterServer : IAsyncLifetime, IDisposable
 
     private protected StandInDecisions Decisions { get; } = new();
 
+    private protected ulong LogRules { get; set; } = 13;
+
     private protected SetTime Time { get; } = new();
 
     private protected HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(20) };
 
     public async Task InitializeAsync()
     {
-        Server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), Decisions, Registers, mistakes.Add) { Time = Time });
+        Server = await HttpServer.StartAsync(
+            new(new HostPort("127.0.0.1", 0), Decisions, Registers, mistakes.Add) { Time = Time, LogRules = () => LogRules });
         Http.BaseAddress = new Uri(Server.Url);
     }
 

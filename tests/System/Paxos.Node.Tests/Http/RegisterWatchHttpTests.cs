@@ -6,21 +6,29 @@ namespace Paxos.Node.Tests.Http;
 
 public sealed class RegisterWatchHttpTests : RegisterServer
 {
-    [Fact]
-    public async Task A_watch_begins_with_what_is_there_and_goes_on()
+    private const string Source = "-00000000000000ab";
+
+    [Theory]
+    [InlineData(13, Source, "|id: 4" + Source)]
+    [InlineData(12, "", "")]
+    public async Task A_watch_begins_with_what_is_there_and_goes_on(ulong rules, string idEnd, string progressEnd)
     {
+        LogRules = rules;
         await WriteAsync("color", "blue");
         using var stream = await WatchAsync("/v1/registers/color?watch=true");
 
-        Assert.Equal("id: 1|event: reset|data: {\"key\":\"color\",\"version\":1,\"value\":\"Ymx1ZQ==\"}", await stream.EventAsync());
+        Assert.Equal(Frame(1, "reset", "\"Ymx1ZQ==\""), await stream.EventAsync());
         await WriteAsync("other", "x");
         await WriteAsync("color", "red");
         await Registers.DeleteAsync("color");
         Registers.Progress();
 
-        Assert.Equal("id: 3|event: put|data: {\"key\":\"color\",\"version\":3,\"value\":\"cmVk\"}", await stream.EventAsync());
-        Assert.Equal("id: 4|event: delete|data: {\"key\":\"color\",\"version\":4,\"value\":null}", await stream.EventAsync());
-        Assert.Equal(": applied 4", await stream.EventAsync());
+        Assert.Equal(Frame(3, "put", "\"cmVk\""), await stream.EventAsync());
+        Assert.Equal(Frame(4, "delete", "null"), await stream.EventAsync());
+        Assert.Equal($": applied 4{progressEnd}", await stream.EventAsync());
+
+        string Frame(int at, string name, string value) => $"id: {at}{idEnd}|event: {name}|data: "
+            + $$"""{"key":"color","version":{{at}},"value":{{value}},"revision":{{at}},"position":"{{at}}{{Source}}"}""";
     }
 
     [Fact]
@@ -31,8 +39,8 @@ public sealed class RegisterWatchHttpTests : RegisterServer
 
         using var stream = await WatchAsync("/v1/registers?prefix=a%2F&watch=true", lastEventId: 1);
 
-        Assert.StartsWith("id: 2|event: put|data: {\"key\":\"a/2\"", await stream.EventAsync());
-        Assert.StartsWith("id: 4|event: put|data: {\"key\":\"a/3\"", await stream.EventAsync());
+        Assert.StartsWith($"id: 2{Source}|event: put|data: {{\"key\":\"a/2\"", await stream.EventAsync());
+        Assert.StartsWith($"id: 4{Source}|event: put|data: {{\"key\":\"a/3\"", await stream.EventAsync());
     }
 
     [Fact]
@@ -44,7 +52,7 @@ public sealed class RegisterWatchHttpTests : RegisterServer
 
         using var stream = await WatchAsync("/v1/registers/color?watch=true", lastEventId: 1);
 
-        Assert.StartsWith("id: 2|event: reset|", await stream.EventAsync());
+        Assert.StartsWith($"id: 2{Source}|event: reset|", await stream.EventAsync());
     }
 
     [Fact]
@@ -55,14 +63,40 @@ public sealed class RegisterWatchHttpTests : RegisterServer
         Assert.Equal(1, Registers.Watchers);
     }
 
-    [Fact]
-    public async Task A_watch_that_is_refused_at_once_has_its_status_code()
+    [Theory]
+    [InlineData("color?watch=true", "*/*", NotAppliedReason.NoQuorum, 503)]
+    [InlineData("color?watch=true", "text/event-stream, application/problem+json", NotAppliedReason.NoQuorum, 503)]
+    [InlineData("color?watch=true", "text/event-stream", NotAppliedReason.NoQuorum, 200)]
+    [InlineData("color?watch", "text/event-stream", NotAppliedReason.Overloaded, 200)]
+    [InlineData("color?watch=true", "text/event-stream", NotAppliedReason.Forbidden, 403)]
+    [InlineData("color?watch=false", "text/event-stream", NotAppliedReason.NoQuorum, 503)]
+    [InlineData("color", "text/event-stream", NotAppliedReason.NoQuorum, 503)]
+    public async Task A_refusal_has_its_status_code_unless_that_would_end_an_EventSource_for_good(
+        string target, string accept, NotAppliedReason reason, int status)
     {
-        Registers.Failure = new NotAppliedException(NotAppliedReason.NoQuorum, "no leader");
+        Registers.Failure = new NotAppliedException(reason, "not now");
+        Http.DefaultRequestHeaders.Add("Accept", accept);
+
+        using var refused = await Http.GetAsync($"/v1/registers/{target}");
+
+        Assert.Equal(status, (int)refused.StatusCode);
+        Assert.Equal(status == 200, refused.Content.Headers.ContentType?.MediaType == "text/event-stream");
+        Assert.Contains(status == 200 ? ": not now\n\n" : "not now", await refused.Content.ReadAsStringAsync());
+    }
+
+    [Theory]
+    [InlineData("-1")]
+    [InlineData("4-")]
+    [InlineData("4-00000000000000a")]
+    [InlineData("4-reset")]
+    [InlineData("18446744073709551616")]
+    public async Task An_id_that_is_no_position_is_refused(string id)
+    {
+        Http.DefaultRequestHeaders.Add("Last-Event-ID", id);
 
         using var refused = await Http.GetAsync("/v1/registers/color?watch=true");
 
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
+        Assert.Equal(HttpStatusCode.BadRequest, refused.StatusCode);
     }
 
     [Fact]
@@ -83,11 +117,11 @@ public sealed class RegisterWatchHttpTests : RegisterServer
         using var stream = await WatchAsync("/v1/registers/color?watch=true", lastEventId: 0);
         Time.Advance(TimeSpan.FromSeconds(60));
         Registers.Progress();
-        Assert.Equal(": applied 0", await stream.EventAsync());
+        Assert.StartsWith(": applied 0|", await stream.EventAsync());
         Decisions.HasLeader = false;
         Time.Advance(TimeSpan.FromSeconds(9.9));
         Registers.Progress();
-        Assert.Equal(": applied 0", await stream.EventAsync());
+        Assert.StartsWith(": applied 0|", await stream.EventAsync());
 
         Time.Advance(TimeSpan.FromSeconds(0.1));
         Registers.Progress();

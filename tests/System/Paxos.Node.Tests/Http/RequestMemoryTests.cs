@@ -76,11 +76,12 @@ public sealed class RequestMemoryTests
         var context = new DefaultHttpContext();
         context.Response.Body = body;
         var value = RandomBytes(100_000);
-        var writer = new RegisterEventWriter(context.Response, isPrefix: false, clientHasId: false);
-        await writer.WriteAsync(new RegisterEvent(RegisterEventKind.Put, 7, "lamp", value, 7), CancellationToken.None);
+        var writer = new RegisterEventWriter(context.Response, isPrefix: false, () => true, clientHasId: false);
+        await writer.WriteAsync(new RegisterEvent(RegisterEventKind.Put, 7, "lamp", value, 7) { Position = 7 }, CancellationToken.None);
         Assert.Equal(RegisterEventWriter.PieceBytes / 3 * 4, body.LargestWrite);
         Assert.Equal(
-            "id: 7\nevent: put\ndata: {\"key\":\"lamp\",\"version\":7,\"value\":\"" + Convert.ToBase64String(value) + "\"}\n\n",
+            "id: 7\nevent: put\ndata: {\"key\":\"lamp\",\"version\":7,\"value\":\"" + Convert.ToBase64String(value)
+                + "\",\"revision\":7,\"position\":\"7\"}\n\n",
             Encoding.UTF8.GetString(body.ToArray()));
     }
 

@@ -113,12 +113,19 @@ internal sealed class StandInRegisters : IRegisterStore
         }
     }
 
-    public async IAsyncEnumerable<RegisterEvent> WatchAsync(
-        string keyOrPrefix, bool isPrefix, WatchPosition? after, WatchOptions options, [EnumeratorCancellation] CancellationToken ct)
+    public IAsyncEnumerable<RegisterEvent> WatchAsync(
+        string keyOrPrefix, bool isPrefix, WatchPosition? after, WatchOptions options, CancellationToken ct) =>
+        new PositionedWatch<RegisterEvent, RegisterEvent>(
+            () => new WatchSource(Hash: 0xab, OfFilter: 0xab, Floor: 0),
+            (from, _, token) => StreamAsync(keyOrPrefix, isPrefix, from, token),
+            next => WatchStep.Of(next, isPrefix),
+            (next, cursor) => next with { Position = cursor.Position!.Value }).RunAsync(after, keyOrPrefix, isPrefix, default, ct);
+
+    private async IAsyncEnumerable<RegisterEvent> StreamAsync(
+        string keyOrPrefix, bool isPrefix, ulong? from, [EnumeratorCancellation] CancellationToken ct)
     {
         if (Failure is not null)
             throw Failure;
-        var from = after?.Revision;
         var channel = Channel.CreateUnbounded<RegisterEvent>();
         lock (gate)
         {
