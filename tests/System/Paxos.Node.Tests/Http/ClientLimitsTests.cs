@@ -69,6 +69,26 @@ public sealed class ClientLimitsTests : IAsyncLifetime
         Assert.Single(warnings, warning => warning.Contains("more than 3 requests a second", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task An_EventSource_that_asks_too_often_gets_a_stream_that_ends_with_the_reason()
+    {
+        await StartAsync("max-requests-per-second = 1");
+        using var client = new HttpClient { BaseAddress = new Uri(server!.Url) };
+        client.DefaultRequestHeaders.Add("Accept", "text/event-stream");
+        var began = Stopwatch.StartNew();
+        while (began.Elapsed < Bound)
+        {
+            // The invalid key ends each request that is admitted.
+            using var answer = await client.GetAsync("/v1/registers/a//b?watch=true");
+            if (Refusals("max-requests-per-second") == 0)
+                continue;
+            Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (answer.StatusCode, answer.Content.Headers.ContentType?.MediaType));
+            Assert.StartsWith(": This node takes at most 1 requests", await answer.Content.ReadAsStringAsync());
+            return;
+        }
+        Assert.Fail("No request was refused.");
+    }
+
     [Theory]
     [InlineData("max-header-bytes = 1024", "max-header-bytes", "431")]
     [InlineData("header-timeout = 1s", "header-timeout", "408")]

@@ -10,7 +10,7 @@ namespace Paxos.Actors.Log;
 /// <summary>How fresh the resets of a watch are, and how long it waits for them. The default is that of an app's watch.</summary>
 internal readonly record struct WatchMode
 {
-    /// <summary>The start of the message when <see cref="Patience"/> has passed.</summary>
+    /// <summary>The start of the message when <see cref="Patience"/> has passed. The CLI of 0.4.0 waits if it reads this text.</summary>
     public const string NotCurrent = "This node cannot get the current state.";
 
     public static readonly WatchMode Local = new() { IsLocal = true };
