@@ -17,6 +17,9 @@ internal static class LogRules
     /// <summary>From this number on, commands may contain a <see cref="Permission"/> that is a folder.</summary>
     public const ulong Folders = 13;
 
+    /// <summary>From this number on, every member takes the position of a watch over HTTP.</summary>
+    public const ulong Positions = 13;
+
     /// <summary>The highest number that this release supports.</summary>
     public const ulong Newest = 13;
 }

@@ -1,6 +1,7 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Node.Http;
 
@@ -19,9 +20,6 @@ internal sealed class RegisterWatch(
     /// <summary>The comment with the revision up to which the node has applied the log.</summary>
     public const string Applied = "applied ";
 
-    // These rules are in force only if no member runs 0.4.0.
-    private const ulong RulesWithPositions = 13;
-
     // An election takes less time, so the client should watch another node.
     private static readonly TimeSpan MaxWithoutLeader = TimeSpan.FromSeconds(10);
 
@@ -34,7 +32,7 @@ internal sealed class RegisterWatch(
             ?? registers.WatchAsync(keyOrPrefix, isPrefix, after, ct: ended.Token);
         await using var events = watch.GetAsyncEnumerator(ended.Token);
         var writer = new RegisterEventWriter(
-            context.Response, isPrefix, () => logRules() >= RulesWithPositions, clientHasId: after is not null);
+            context.Response, isPrefix, () => logRules() >= LogRules.Positions, clientHasId: after is not null);
         var next = events.MoveNextAsync().AsTask();
         // If the watch is refused at once, the response gets the error's status code. Otherwise the headers do not wait for the first
         // event.
