@@ -5,7 +5,7 @@ using Paxos.Actors.Registers;
 
 namespace Paxos.Coordination.Messaging;
 
-/// <summary>A register in a session of its own. It counts as lost if the session ends, the key is deleted, or a change fails.</summary>
+/// <summary>A register in its own session. It is lost if the session ends, the key is deleted, or a change or its watch fails.</summary>
 [SuppressMessage("Usage", "CA2213", Justification = "The source ends with the session, and background work may still cancel it.")]
 internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession session, string key, byte[] value) : IHeldLock
 {
@@ -88,7 +88,8 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
             : store.WatchAsync(key, isPrefix: false, ct: Lost);
         var deletion = changes.FirstAsync(change => change is { Kind: not RegisterEventKind.Progress, Value: null }, Lost).AsTask();
         await ((Task)deletion).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (deletion.IsCompletedSuccessfully)
+        // A watch outlasts outages. So it has lost its permission or its node, and would miss a deletion.
+        if (deletion.IsCompletedSuccessfully || deletion.Exception?.InnerException is PaxosException)
             lost.Cancel();
     }
 }

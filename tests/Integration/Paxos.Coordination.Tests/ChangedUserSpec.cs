@@ -1,7 +1,10 @@
+using Akka.Actor;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Messaging;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
+using Paxos.Coordination.Messaging;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Coordination.Tests;
@@ -59,6 +62,30 @@ public sealed class ChangedUserSpec
         }
         foreach (var call in (Task[])[.. calls, queued])
             Assert.Equal(NotAppliedReason.Forbidden, (call.Exception?.InnerException as NotAppliedException)?.Reason);
+    });
+
+    [Fact]
+    public Task An_ephemeral_key_that_cannot_be_watched_is_lost_although_its_session_goes_on() => VirtualTime.RunAsync(async () =>
+    {
+        var users = new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock);
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, setup: PaxosSetup.Empty.WithUsers(users));
+        var before = new User { Name = "ann", TokenHash = Token.Hash(Secret), Write = ["x*", "other/"] };
+        await users.ChangeAsync(new UserChange("ann", null, before), default);
+        var app = cluster.StartApp(more: $"paxos.client.token = {Secret}\nakka.remote.dot-netty.tcp.enable-ssl = on");
+        var (gateway, probe) = (cluster.System("app").ActorOf(CoordinationGateway.Props(app)), cluster.CreateTestProbe("app"));
+        await app.ReadyAsync();
+        var session = await app.Registers.OpenSessionAsync(TimeSpan.FromSeconds(10));
+        gateway.Tell(new PutEphemeral<string>("x", "up", probe.Ref), ActorRefs.Nobody);
+        var grant = await probe.ExpectMsgAsync<Granted>();
+
+        Assert.True(await users.ChangeAsync(new UserChange("ann", before, before with { Write = ["other/"] }), default));
+        await cluster["a"].Registers.DeleteAsync("x");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal((false, false), (grant.IsHeld, session.Ended.IsCancellationRequested));
+        await probe.ExpectMsgAsync<GrantLost>();
+        var failed = await probe.ExpectMsgAsync<RequestFailed>();
+        Assert.Equal(NotAppliedReason.Forbidden, Assert.IsType<NotAppliedException>(failed.Cause).Reason);
     });
 
     // The first event is the reset with which each watch begins.
