@@ -18,6 +18,7 @@ internal sealed class UnreadableValues(Action<string> logError, TimeProvider tim
     public const int MaxKeys = 20_000;
 
     private const int MaxNamedKeys = 3;
+    private const int LateKeysPerMinute = 100;
     private const int MaxCharacters = 1500;
     private const int ChecksPerSecond = 200;
 
@@ -28,10 +29,14 @@ internal sealed class UnreadableValues(Action<string> logError, TimeProvider tim
     private readonly HashSet<(Subject Subject, ulong Version)> logged = [];
     private readonly Dictionary<Subject, Failure> open = [];
 
+    // The keys whose errors were over the limit, each with its last version. So a busy key cannot keep another one out of the log.
+    private readonly OrderedDictionary<Subject, ulong> late = [];
+
     // True from the first failure until a check finds none. Readable values take no lock without it.
     private volatile bool isChecking;
 
-    private Minute? minute;
+    // The new failures of this minute. Null: no minute has begun.
+    private long? errors;
 
     /// <summary>For an app's own implementation of the registers, which has no log.</summary>
     public static UnreadableValues OfStandardError { get; } =
@@ -53,17 +58,21 @@ internal sealed class UnreadableValues(Action<string> logError, TimeProvider tim
             if (logged.Count >= MaxKeys)
                 logged.Clear();
             var isNew = logged.Add((subject, version));
-            startsMinute = isNew && minute is null;
-            isLogged = isNew && (minute ??= new Minute()).Admits(subject, version);
+            startsMinute = isNew && errors is null;
+            if (isNew)
+                errors = (errors ?? 0) + 1;
+            isLogged = isNew && errors <= MaxErrorsPerMinute;
+            if (isNew && !isLogged && (late.Count < MaxKeys || late.ContainsKey(subject)))
+                late[subject] = version;
         }
         if (isLogged)
         {
             var problem = subject.ProblemAt(version);
             var reason = cause.Message.StartsWith(problem, StringComparison.Ordinal) ? cause.Message : $"{problem} {cause.Message}";
-            Log($"A watch skips a value that is no {subject.Type}. {subject.Remedy} {reason}");
+            logError(Printable($"A watch skips a value that is no {subject.Type}. {subject.Remedy} {reason}"));
         }
         if (startsMinute)
-            _ = time.Detached(() => EndMinuteAsync().MayBeAbandoned());
+            _ = time.Detached(() => EndMinutesAsync().MayBeAbandoned());
         if (startsChecks)
             _ = time.Detached(() => CheckAllAsync().MayBeAbandoned());
     }
@@ -91,21 +100,32 @@ internal sealed class UnreadableValues(Action<string> logError, TimeProvider tim
             var named = open.Take(namesKeys ? MaxNamedKeys : 0).Select(each => $" {each.Key.ProblemAt(each.Value.Version)}");
             return UntrustedText.Printable(
                 $"Watches of this node have skipped unreadable values of {open.Count} {(open.Count == 1 ? "key" : "keys")}. Correct or "
-                + $"delete the values, or deploy an app that can read them. The node's log has the keys and causes.{string.Concat(named)}",
+                + $"delete the values, or deploy an app that can read them. The node's log has the keys.{string.Concat(named)}",
                 MaxNamedKeys * MaxCharacters);
         }
     }
 
-    private void Log(string line) => logError(UntrustedText.Printable(line, MaxCharacters));
+    private static string Printable(string text) => UntrustedText.Printable(text, MaxCharacters);
 
-    private async Task EndMinuteAsync()
+    private async Task EndMinutesAsync()
     {
-        await Task.Delay(TimeSpan.FromMinutes(1), time, stopped).ConfigureAwait(false);
-        Minute ended;
-        lock (gate)
-            (ended, minute) = (minute!, null);
-        if (ended.Omitted > 0)
-            Log($"Watches have skipped {ended.Omitted} more values in one minute. This is the last of them: {ended.Last}");
+        for (var hasMore = true; hasMore;)
+        {
+            await Task.Delay(TimeSpan.FromMinutes(1), time, stopped).ConfigureAwait(false);
+            long omitted;
+            KeyValuePair<Subject, ulong>[] named;
+            lock (gate)
+            {
+                (omitted, named) = (errors!.Value - MaxErrorsPerMinute, [.. late.Take(LateKeysPerMinute)]);
+                foreach (var (subject, _) in named)
+                    late.Remove(subject);
+                hasMore = late.Count > 0;
+                errors = hasMore ? 0 : null;
+            }
+            var start = omitted > 0 ? $"Watches have skipped {omitted} more values in one minute." : "Watches have skipped these too.";
+            if (named.Length > 0)
+                logError($"{start} {string.Join(' ', named.Select(each => Printable(each.Key.ProblemAt(each.Value))))}");
+        }
     }
 
     private async Task CheckAllAsync()
@@ -175,21 +195,4 @@ internal sealed class UnreadableValues(Action<string> logError, TimeProvider tim
     }
 
     private sealed record Failure(ulong Version, long SkippedAt, Func<RegisterItem, bool>? CanRead);
-
-    /// <summary>Counts the errors since the one that has begun this minute.</summary>
-    private sealed class Minute
-    {
-        private long errors;
-        private (Subject Subject, ulong Version) last;
-
-        public long Omitted => errors - MaxErrorsPerMinute;
-
-        public string Last => last.Subject.ProblemAt(last.Version);
-
-        public bool Admits(Subject subject, ulong version)
-        {
-            last = (subject, version);
-            return ++errors <= MaxErrorsPerMinute;
-        }
-    }
 }

@@ -162,6 +162,25 @@ public sealed class UnreadableValuesSpec
         Assert.Contains("'p/a'", app.Errors[^1], StringComparison.Ordinal);
     });
 
+    [Theory]
+    [InlineData("a", 30, 1)]
+    [InlineData("app", 30, 1)]
+    [InlineData("a", 125, 2)]
+    public Task The_log_names_each_key_whose_error_was_over_the_limit(string process, int keys, int minutes) =>
+        RunAsync(process, async app =>
+        {
+            var names = Enumerable.Range(100, keys).Select(number => $"{number}").ToList();
+            await using var view = await app.Paxos.Registers.OpenViewAsync<int>("p/");
+            foreach (var some in names.Chunk(50))
+                await app.WriteTogetherAsync(some.Select(name => (name, "x")));
+            Assert.Equal(20, app.Errors.Count);
+
+            await VirtualTime.DelayAsync(TimeSpan.FromMinutes(minutes));
+            var errors = app.Errors;
+            Assert.Equal(20 + minutes, errors.Count);
+            Assert.All(names, name => Assert.Single(errors, line => line.Contains($"'p/{name}' is unreadable", StringComparison.Ordinal)));
+        });
+
     [Fact]
     public Task The_exception_of_a_callback_ends_only_its_own_watch_and_reaches_the_caller() => RunAsync("a", async app =>
     {
