@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
