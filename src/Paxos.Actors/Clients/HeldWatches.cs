@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using Paxos.Actors.Registers;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -54,7 +53,7 @@ internal sealed class HeldWatches(PendingCalls pending)
         left.Select(each => each.Key).ToList().ForEach(Release);
     }
 
-    /// <summary>Keeps each watch whose consumer is reading a reset. A slow consumer would otherwise begin the reset forever.</summary>
+    /// <summary>Keeps each watch whose consumer is busy with a page. Its reset and its queue may have more than the history.</summary>
     public void OnTick(TimeSpan now)
     {
         if (now - keptAt < KeepInterval)
@@ -62,11 +61,8 @@ internal sealed class HeldWatches(PendingCalls pending)
         keptAt = now;
         foreach (var (id, (last, member)) in watches)
         {
-            if (member is not null && last is { Call.Watch.IsPrefix: true, Done.IsCompletedSuccessfully: true }
-                && last.Done.Result.Events?.Items is [.., { Kind: (uint)RegisterEventKind.Reset }])
-            {
+            if (member is not null && last.Done.IsCompleted)
                 notices.Add((member, id, HasEnded: false));
-            }
         }
     }
 

@@ -29,6 +29,8 @@ internal sealed class RemoteWatch<TEvent>(
             (next.IsLocal, next.IsInternal, isBehind) = (mode.IsLocal && !isBehind, mode.IsInternal, false);
             if (cursor.Begin() is { } from)
                 (next.HasAfter, next.After) = (true, from);
+            // A consumer that cancels may never ask for another event.
+            using var canceling = ct.Register(() => client.EndWatch(next.Id));
             try
             {
                 // A page counts only if the client has not moved to a restored cluster, in which the position means nothing.

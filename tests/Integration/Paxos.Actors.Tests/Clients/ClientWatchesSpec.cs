@@ -53,6 +53,7 @@ public sealed class ClientWatchesSpec
     [Theory]
     [InlineData("dispose")]
     [InlineData("cancel")]
+    [InlineData("cancel while not reading")]
     [InlineData("move while waiting")]
     [InlineData("move while not reading")]
     public Task A_client_tells_its_member_of_a_watch_that_has_left(string how) => VirtualTime.RunAsync(async () =>
@@ -75,7 +76,7 @@ public sealed class ClientWatchesSpec
         }
         else
         {
-            await (how is "cancel" ? ending.CancelAsync() : watch.DisposeAsync().AsTask());
+            await (how is "dispose" ? watch.DisposeAsync().AsTask() : ending.CancelAsync());
             await VirtualTime.DelayAsync(Moment);
             await client.Registers.WriteAsync("the call of the watch is free", new byte[1]);
         }
@@ -107,7 +108,7 @@ public sealed class ClientWatchesSpec
     });
 
     [Fact]
-    public Task A_slow_consumer_finishes_its_reset_and_then_reads_on_from_the_history() => VirtualTime.RunAsync(async () =>
+    public Task A_slow_consumer_finishes_its_reset_and_reads_on_if_its_member_drops_the_watch() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1);
         var (store, fillsPage) = (cluster["a"].Registers, new byte[Batches.MaxBytes]);
@@ -122,6 +123,7 @@ public sealed class ClientWatchesSpec
         await store.TransactAsync(new() { Then = [RegisterStep.Put("k/3", fillsPage), RegisterStep.Put("k/4", fillsPage)] });
         Assert.Equal(["Put k/3"], await ReadAsync(1));
         await store.DeleteAsync("k/1");
+        cluster.Network.Lose<Calls>(calls => calls.Content.Watches is not null);
         await VirtualTime.DelayAsync(Long);
 
         Assert.Equal(["Put k/4", "Delete k/1"], await ReadAsync(2));
@@ -137,6 +139,27 @@ public sealed class ClientWatchesSpec
             }
             return read;
         }
+    });
+
+    [Theory]
+    [InlineData("quiet", false)]
+    [InlineData("qu", true)]
+    public Task The_writes_of_other_keys_do_not_reset_a_busy_consumer(string name, bool isPrefix) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.log.watch-history-events = 5", nodes: 1);
+        var store = cluster["a"].Registers;
+        var first = await store.WriteAsync("quiet", new byte[1]);
+        await using var watch = cluster.StartApp().Registers.WatchAsync(name, isPrefix, first.Version - 1)
+            .Where(next => next.Kind != RegisterEventKind.Progress).GetAsyncEnumerator();
+        await watch.MoveNextAsync();
+
+        await VirtualTime.DelayAsync(Long);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => store.WriteAsync("busy", new byte[1])));
+        var second = await store.WriteAsync("quiet", new byte[1]);
+        await watch.MoveNextAsync();
+
+        Assert.Equal((RegisterEventKind.Put, second.Version), (watch.Current.Kind, watch.Current.Version));
+        Assert.True((await store.WatchAsync(name, isPrefix, first.Version).FirstAsync()).StartsReset);
     });
 
     [Fact]
