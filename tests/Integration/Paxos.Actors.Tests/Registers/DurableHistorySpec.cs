@@ -83,7 +83,7 @@ public sealed class DurableHistorySpec
     public Task A_backup_has_no_overwritten_value() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Compacts, nodes: 1);
-        foreach (var value in new[] { "the old secret", "the new secret" })
+        foreach (var value in (string[])["the old secret", "the new secret"])
             await cluster["a"].Registers.WriteAsync("key", Encoding.UTF8.GetBytes(value));
         using var backup = new MemoryStream();
 
