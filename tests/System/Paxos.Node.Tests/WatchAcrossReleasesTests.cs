@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Paxos.Actors.Registers;
-using Paxos.AspNetCore.Http;
 using Paxos.Node.Client;
 
 namespace Paxos.Node.Tests;
