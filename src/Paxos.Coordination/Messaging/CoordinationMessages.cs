@@ -64,7 +64,7 @@ public sealed record PutEphemeral<T>(string Name, T Value, IActorRef Holder, obj
 
     internal override void Update(IHeldLock held) => ((EphemeralKey)held).Change(Encode);
 
-    private byte[] Encode(IRegisterStore store) => ValueWarnings.Watch(store, Codec ?? Codecs.For<T>()).Encode(Value).ToArray();
+    private byte[] Encode(IRegisterStore store) => Codecs.ForRegister(Codec).Encode(Value).ToArray();
 }
 
 /// <summary>Ends the holder's requests with this name: it releases a lock, resigns from an election, and deletes a key.</summary>

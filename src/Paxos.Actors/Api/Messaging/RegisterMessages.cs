@@ -38,7 +38,7 @@ public record Put<T>(string Key, T Value, object? Request = null) : GatewayCall(
 
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options)
     {
-        var bytes = ValueWarnings.Watch(paxos.Registers, Codec ?? Codecs.For<T>()).Encode(Value);
+        var bytes = Codecs.ForRegister(Codec).Encode(Value);
         var written = await RegistersOf(paxos, options).PutAsync(Key, bytes, Options with { Condition = Condition }).ConfigureAwait(false);
         return written.Happened ? new PutSuccess(Key, written.Version) : new VersionMismatch(Key, written.Version);
     }

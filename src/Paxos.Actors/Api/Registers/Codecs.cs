@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Paxos.Actors.Registers.Json;
 
 namespace Paxos.Actors.Registers;
 
@@ -16,8 +17,13 @@ internal static class Codecs
         _ => (object)new JsonCodec<T>(),
     });
 
-    /// <summary>Returns the codec for registers. It also reads JSON as people write it, because anybody may store a value.</summary>
-    public static ICodec<T> ForRegister<T>() => For<T>() is not JsonCodec<T> and var plain ? plain : new JsonCodec<T> { IsLenient = true };
+    /// <summary>Returns the codec with which every call reads and writes a register.</summary>
+    /// <param name="own">Null: the default codec. It also reads JSON as people write it, because anybody may store a value.</param>
+    public static ICodec<T> ForRegister<T>(ICodec<T>? own = null) => (own ?? For<T>()) switch
+    {
+        JsonCodec<T> json => (own is null ? new JsonCodec<T>(RegisterJson.Options) : json).InRegister,
+        var other => other,
+    };
 
     /// <summary>
     /// Returns the codec for the results and notifications of a state machine. They arise when the command is written already, so their type

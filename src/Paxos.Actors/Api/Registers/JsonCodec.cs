@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Registers.Json;
@@ -9,8 +8,8 @@ namespace Paxos.Actors.Registers;
 
 /// <summary>
 /// Encodes values with System.Text.Json, and refuses a value that would not be read back whole. With the default options, it is the default
-/// codec of state machines for all types except strings and bytes. The default codec of registers writes the same bytes, but also reads
-/// names in any letter case, a byte order mark, comments and trailing commas.
+/// codec of state machines for all types except strings and bytes, and writes enums as numbers. In a register, it also reads their names,
+/// which the default codec of registers writes.
 /// </summary>
 /// <example><code>new JsonCodec&lt;(string, int)&gt;(new JsonSerializerOptions { IncludeFields = true })</code></example>
 public sealed class JsonCodec<T> : ICodec<T>
@@ -35,6 +34,9 @@ public sealed class JsonCodec<T> : ICodec<T>
         this.options.MakeReadOnly(populateMissingResolver: true);
     }
 
+    /// <summary>The options with which this codec reads and writes.</summary>
+    internal JsonSerializerOptions Options => IsLenient ? RegisterJson.OptionsOf<T>() : options;
+
     /// <summary>Why some values of the type would not be read back whole, or null.</summary>
     internal string? TypeProblem => new TypeCheck(options).Problem(typeof(T));
 
@@ -44,18 +46,22 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <summary>The members that JSON cannot read, each with its remedy. A value works as long as they are null.</summary>
     internal IEnumerable<string> UnreadableMembers => new ReadCheck(options).Problems(typeof(T));
 
-    /// <summary>A property whose stored value decoding skips, with its remedy, or null.</summary>
-    internal string? UnsetMember => new UnsetCheck(options).Problem(typeof(T));
+    /// <summary>True for the default codec of registers, which reads with <see cref="RegisterJson"/>.</summary>
+    internal bool IsLenient => options == RegisterJson.Options;
 
-    /// <summary>True: the codec decodes with <see cref="LenientJson"/>. It must have the default options.</summary>
-    internal bool IsLenient { get; init; }
+    /// <summary>A codec with the same bytes that refuses any change of a value, and reads the names of enums.</summary>
+    internal JsonCodec<T> InRegister => field ??= new(options) { IsExact = true, Reading = EnumNames.AddedTo(options) };
+
+    private bool IsExact { get; init; }
+
+    private JsonSerializerOptions? Reading { get; init; }
 
     private JsonSerializerOptions Strict => field ??= new(options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
 
     private bool IsChecked { get; init; } = true;
 
     /// <exception cref="ArgumentException">The value would not be read back whole. The message names the member and the remedy.</exception>
-    public ReadOnlyMemory<byte> Encode(T value) => Encode(value, onChange: null);
+    public ReadOnlyMemory<byte> Encode(T value) => Encode(value, IsExact ? static change => throw NotWhole(change) : null);
 
     /// <param name="onChange">Gets the member and the remedy if the value is accepted, but is not read back exactly.</param>
     internal ReadOnlyMemory<byte> Encode(T value, Action<string>? onChange)
@@ -65,13 +71,13 @@ public sealed class JsonCodec<T> : ICodec<T>
         try
         {
             var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
-            var copy = JsonSerializer.Deserialize<T>(bytes, options);
+            var copy = Deserialize(bytes);
             string? change = null;
             // The strict check includes the other one, so a usual value needs only one pass.
             if (onChange is not null && TryStrictly(() => ChangeOf(value, copy), out change) && change is null)
                 return bytes;
             if (new ValueCheck(options).Problem(value, copy, typeof(T)) is { } loss)
-                throw new ArgumentException($"The value would not be read back whole. {loss}");
+                throw NotWhole(loss);
             if (change is not null)
                 onChange!(change);
             return bytes;
@@ -79,25 +85,21 @@ public sealed class JsonCodec<T> : ICodec<T>
         // A getter of IPAddress throws SocketException.
         catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException or SocketException)
         {
-            throw new ArgumentException($"The value would not be read back whole. {TypeProblem ?? $"{e.Message} {Remedy.OwnCodec}"}", e);
+            throw NotWhole(TypeProblem ?? $"{e.Message} {Remedy.OwnCodec}", e);
         }
     }
 
-    public T Decode(ReadOnlyMemory<byte> bytes) => Decode(bytes, onUnknown: null);
-
-    /// <param name="onUnknown">Gets the path of the first property that is ignored, such as "$.Zip".</param>
-    /// <param name="onUnreadable">Gets each property that the type has, but that is ignored because of its value.</param>
-    internal T Decode(ReadOnlyMemory<byte> bytes, Action<string>? onUnknown, Action<UnreadableProperty>? onUnreadable = null)
+    public T Decode(ReadOnlyMemory<byte> bytes)
     {
         try
         {
-            return IsLenient ? LenientJson.Read(bytes, Deserialize, onUnknown, onUnreadable) : Deserialize(bytes, onUnknown);
+            return Deserialize(bytes);
         }
         // NotSupportedException: JSON cannot create this type, for example an abstract type without declared derived types.
-        catch (Exception e) when (e is JsonException or NotSupportedException || (IsLenient && e is DecoderFallbackException))
+        catch (Exception e) when (e is JsonException or NotSupportedException)
         {
             // The message quotes stored text. That of a state machine must stay as it is, because it may become a command's result.
-            var cause = IsLenient ? UntrustedText.Printable(e.Message, MaxCauseCharacters) : e.Message;
+            var cause = IsLenient ? UntrustedText.Printable(WithPath(e), MaxCauseCharacters) : e.Message;
             throw new FormatException($"The bytes are not a {typeof(T).Name} in JSON: {cause}", e);
         }
     }
@@ -119,24 +121,17 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <summary>Returns a codec with the same bytes that refuses nothing. Nodes of all versions must give a command the same result.</summary>
     internal JsonCodec<T> Unchecked() => new(options) { IsChecked = false };
 
-    // A usual value needs only one pass, because a pass that refuses unknown properties gives the same result.
-    private T Deserialize(ReadOnlyMemory<byte> json, Action<string>? onUnknown)
-    {
-        string? unknown = null;
-        try
-        {
-            if (onUnknown is not null)
-                return JsonSerializer.Deserialize<T>(json.Span, IsLenient ? LenientJson.Complete : Strict)!;
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            unknown = (e as JsonException)?.Path ?? "$";
-        }
-        var value = JsonSerializer.Deserialize<T>(json.Span, IsLenient ? LenientJson.Options : options)!;
-        if (unknown is not null)
-            onUnknown!(unknown);
-        return value;
-    }
+    private static ArgumentException NotWhole(string problem, Exception? cause = null) =>
+        new($"The value would not be read back whole. {problem}", cause);
+
+    // The serializer adds the path only to its own messages.
+    private static string WithPath(Exception e) =>
+        e is JsonException { Path: { } path } && !e.Message.Contains(" Path: ", StringComparison.Ordinal)
+            ? $"{e.Message} Path: {path}"
+            : e.Message;
+
+    private T Deserialize(ReadOnlyMemory<byte> json) =>
+        IsLenient ? RegisterJson.Read<T>(json) : JsonSerializer.Deserialize<T>(json.Span, Reading ?? options)!;
 
     // The log waits for each result, so only the 1st, 2nd, 4th, 8th and so on are compared. TypeChange checks the type.
     private byte[] EncodeUnchecked(T value, Action<string>? onChange)

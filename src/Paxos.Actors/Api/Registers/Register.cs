@@ -55,5 +55,5 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? c
 
     public T DecodeForUpdate(RegisterItem item) => decoder.Decode(key, item.Version, item.Value).Value;
 
-    public ReadOnlyMemory<byte> Encode(T value) => ValueWarnings.Watch(store, decoder.Codec).Encode(value);
+    public ReadOnlyMemory<byte> Encode(T value) => decoder.Codec.Encode(value);
 }

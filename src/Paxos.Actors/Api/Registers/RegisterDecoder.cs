@@ -2,13 +2,13 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Paxos.Actors.Registers;
 
-/// <summary>Decodes the values of registers for all typed calls. Its errors and warnings name the key.</summary>
+/// <summary>Decodes the values of registers for all typed calls. Its errors name the key.</summary>
 /// <param name="codec">Null: the default codec of registers.</param>
 internal sealed class RegisterDecoder<T>(IRegisterStore store, ICodec<T>? codec)
 {
     private readonly ValueWarnings? warnings = (store as IHasContext)?.ValueWarnings;
 
-    public ICodec<T> Codec { get; } = codec ?? Codecs.ForRegister<T>();
+    public ICodec<T> Codec { get; } = Codecs.ForRegister(codec);
 
     private UnreadableValues Unreadable => warnings?.Unreadable ?? UnreadableValues.OfStandardError;
 
@@ -16,14 +16,7 @@ internal sealed class RegisterDecoder<T>(IRegisterStore store, ICodec<T>? codec)
     {
         try
         {
-            var value = Codec is JsonCodec<T> json && warnings is not null
-                ? json.Decode(
-                    bytes,
-                    onUnknown: warnings.HasReportedUnknown(typeof(T)) ? null : path => warnings.ReportUnknown(typeof(T), key, path),
-                    onUnreadable: property => warnings.ReportUnreadable(typeof(T), key, property))
-                : Codec.Decode(bytes);
-            warnings?.CheckSetters(key, Codec);
-            return new Versioned<T>(value, version);
+            return new Versioned<T>(Codec.Decode(bytes), version);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -11,7 +11,7 @@ using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
-/// <summary>A value that JSON accepts is either read back as it was, or causes a warning with its member and a remedy.</summary>
+/// <summary>A value that JSON accepts is either read back as it was, or is reported with its member and a remedy.</summary>
 public sealed class ChangedValuesSpec
 {
     private static readonly StringComparer AnyCase = StringComparer.OrdinalIgnoreCase;
@@ -105,18 +105,18 @@ public sealed class ChangedValuesSpec
     [Theory]
     [InlineData("a")]
     [InlineData("app")]
-    public Task Registers_commands_and_results_warn_once(string caller) => VirtualTime.RunAsync(async () =>
+    public Task A_register_refuses_a_changed_value_and_commands_and_results_warn_once(string caller) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1, setup: PaxosSetup.Empty.WithMachine("tags", () => new Tags()));
         IPaxos paxos = caller == "a" ? cluster["a"] : cluster.StartApp();
 
         for (var i = 0; i < 3; i++)
         {
-            await paxos.Register<Cart>("cart").WriteAsync(new Cart().Add("tea"));
+            var refusal = await Assert.ThrowsAsync<ArgumentException>(() => paxos.Register<Cart>("cart").WriteAsync(new Cart().Add("tea")));
+            Assert.Contains("Cart.lines", refusal.Message);
             await paxos.StateMachine<Box<object>, HashSet<string>>("tags").ApplyAsync(new(1));
         }
 
-        Assert.Single(cluster.LogOf(caller), entry => $"{entry.Message}".Contains("Cart.lines"));
         Assert.Single(cluster.LogOf(caller), entry => $"{entry.Message}".Contains("Box.Item back as a JsonElement"));
         Assert.Single(cluster.LogOf("a"), entry => $"{entry.Message}".Contains("comparer of HashSet"));
     });

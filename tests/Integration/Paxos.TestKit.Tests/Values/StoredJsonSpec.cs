@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Paxos.Actors;
+using Paxos.Actors.Messaging;
 using Paxos.Actors.Registers;
+using Paxos.Coordination.Messaging;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.TestKit.Tests.Values;
@@ -13,7 +14,7 @@ public sealed class StoredJsonSpec
     private const string Saved = "{\n  \"MaxItems\": 5,\n  \"Shop\": \"Café\"\n}\n";
 
     [Fact]
-    public Task A_saved_file_gives_its_value_or_an_error_that_names_the_key() => RunAsync(async (cluster, paxos) =>
+    public Task A_saved_file_gives_its_value_or_an_error_that_names_the_key() => RunAsync(async (_, paxos) =>
     {
         string[] texts =
         [
@@ -28,13 +29,13 @@ public sealed class StoredJsonSpec
             await paxos.Registers.WriteAsync("key", file);
             Assert.Equal(new Limits(5, "Café"), (await paxos.Register<Limits>("key").ReadAsync())!.Value);
         }
-        Assert.Empty(Warnings(cluster));
 
         byte[][] broken =
         [
             [], [.. Encoding.UTF8.Preamble], Encoding.Latin1.GetBytes(Saved), Encoding.Unicode.GetBytes(Saved), [0xFF, 0xFE, 0x35],
             Encoding.UTF8.GetBytes($"{Saved}\u001A"), Encoding.UTF8.GetBytes(Saved.Replace('"', '“')), "{MaxItems:5}"u8.ToArray(),
-            Encoding.UTF8.GetBytes(Saved + Saved), """{"maxItems":"six",}"""u8.ToArray(),
+            Encoding.UTF8.GetBytes(Saved + Saved), """{"maxItems":"six"}"""u8.ToArray(),
+            Encoding.Latin1.GetBytes("""{"grösse":1,"maxItems":5}"""),
         ];
         foreach (var file in broken)
         {
@@ -45,72 +46,8 @@ public sealed class StoredJsonSpec
     });
 
     [Fact]
-    public Task A_name_in_another_case_counts_unless_an_exact_one_does() => RunAsync(async (cluster, paxos) =>
+    public Task An_odd_name_does_not_reach_a_message() => RunAsync(async (_, paxos) =>
     {
-        await ExpectAsync<Twins>("""{"ID":1,"Id":2,"size":3}""", """{"Id":2,"ID":1,"Size":3}""");
-        await ExpectAsync<Dictionary<string, Point?[]>>("""{"a":[{"x":1},null],"A":[]}""", """{"a":[{"X":1},null],"A":[]}""");
-        await ExpectAsync<Shape>("""{"kind":"dot","at":{"x":1}}""", """{"Kind":"dot","At":{"X":1}}""");
-        await ExpectAsync<Open>("""{"count":2,"Count":1,"more":{"x":1,}}""", """{"Count":1,"count":2,"more":{"x":1}}""");
-        await ExpectAsync<Open>("""{"count":2}""", """{"Count":2}""");
-        await ExpectAsync<Pruned>("""{"count":2,"Old":1}""", """{"Count":2}""");
-        await ExpectAsync<int>("\uFEFF5 // five", "5");
-        Assert.Empty(Warnings(cluster));
-
-        await ExpectAsync<Point>("""{"X":1,"x":2}""", """{"X":1}""");
-        await ExpectAsync<Point[]>("""[{"x":"two","X":1}]""", """[{"X":1}]""");
-        await ExpectAsync<Twins>("""{"id":1}""", """{"Id":0,"ID":0,"Size":0}""");
-        await ExpectAsync<Limits>("""{"maxItems":"six","shop":"a"}""", """{"MaxItems":0,"Shop":"a"}""");
-        Assert.Equal(["$.x", "$[0].x", "$.id", "$.maxItems"], WarnedPaths(cluster));
-
-        async Task ExpectAsync<T>(string stored, string expected)
-        {
-            await paxos.Register<string>("key").WriteAsync(stored);
-            await paxos.Register<T>("key").UpdateAsync(old => old!);
-            Assert.Equal(expected, (await paxos.Register<string>("key").ReadAsync())!.Value);
-        }
-    });
-
-    [Fact]
-    public Task A_property_that_the_type_cannot_read_has_a_warning_of_its_own() => RunAsync(async (cluster, paxos) =>
-    {
-        for (var i = 0; i < 2; i++)
-        {
-            await ReadAsync<Pruned>(paxos, """{"count":"six"}""");
-            Assert.Equal("count", Assert.Single((await ReadAsync<Open>(paxos, """{"count":"six"}""")).Others!).Key);
-            await ReadAsync<Limits>(paxos, """{"$schema":"s","maxItems":"six"}""");
-            await ReadAsync<Limits>(paxos, """{"SHOP":1,"MAXITEMS":"six"}""");
-            await ReadAsync<Point>(paxos, """{"x":"six"}""");
-            await ReadAsync<Point>(paxos, """{"x":"six", "Y":1,"":2}""");
-        }
-
-        Assert.Equal(["$.count", "$.count", "$.maxItems", "$.$schema", "$.SHOP", "$.x", "$.Y"], WarnedPaths(cluster).Select(Dotted));
-        Assert.All(Warnings(cluster), line => Assert.StartsWith("The register 'key' has the property", line, StringComparison.Ordinal));
-        Assert.All(Warnings(cluster), line => Assert.Contains("Reads ignore it, and an update erases it", line, StringComparison.Ordinal));
-
-        static string Dotted(string path) => path.Replace("['", ".", StringComparison.Ordinal).TrimEnd('\'', ']');
-    });
-
-    [Theory]
-    [InlineData("""{"Items":[{"x":1},{"x":2},{"x":"no"}]}""", "1 2 0", "$.Items[2].x")]
-    [InlineData("""{"items":[{"x":"no"},{"x":2},{"x":[]}],"size":1}""", "0 2 0", "$.items[0].x")]
-    [InlineData("""{"size":"no","items":[{"x":1}]}""", "1", "$.size")]
-    [InlineData("""{"items":[{"x":1},5],"size":1}""", "", "$.items")]
-    public Task Only_the_failing_occurrence_is_ignored_and_named(string stored, string read, string path) =>
-        RunAsync(async (cluster, paxos) =>
-        {
-            Assert.Equal(read, string.Join(' ', (await ReadAsync<Box>(paxos, stored)).Items?.Select(item => item.X) ?? []));
-            Assert.Equal([path], WarnedPaths(cluster));
-        });
-
-    [Fact]
-    public Task Odd_names_neither_hide_the_others_nor_reach_a_message() => RunAsync(async (_, paxos) =>
-    {
-        await paxos.Registers.WriteAsync("key", Encoding.Latin1.GetBytes("""{"grösse":1,"maxItems":5}"""));
-        Assert.Equal(5, (await paxos.Register<Limits>("key").ReadAsync())!.Value.MaxItems);
-
-        var repeated = string.Join(',', Enumerable.Repeat("\"maxItems\":6", 75_000));
-        Assert.Equal(6, (await ReadAsync<Limits>(paxos, $"{{{repeated}}}")).MaxItems);
-
         var forged = """{"x\u001b[2J\n[ERROR] forged":"no"}""";
         var failure = await Assert.ThrowsAsync<FormatException>(() => ReadAsync<Dictionary<string, int>>(paxos, forged));
         Assert.Contains("forged", failure.Message, StringComparison.Ordinal);
@@ -118,16 +55,23 @@ public sealed class StoredJsonSpec
     });
 
     [Fact]
-    public Task The_cost_of_failing_occurrences_is_linear_in_the_size() => RunAsync(async (cluster, paxos) =>
+    public Task Every_call_stores_an_enum_by_name_and_refuses_a_changed_value() => RunAsync(async (cluster, paxos) =>
     {
-        var prices = Enumerable.Range(1, 600).Select(price => price % 3 == 0 ? 0 : price).ToList();
-        var items = prices.Select(price => price == 0 ? """{"price":"x"}""" : $$"""{"price":{{price}}}""");
+        var (probe, tags) = (cluster.CreateTestProbe("a"), new HashSet<string>(StringComparer.OrdinalIgnoreCase));
+        var system = cluster.System("a");
 
-        var read = await ReadAsync<Counted[]>(paxos, $"[{string.Join(',', items)}]");
+        await paxos.Register<DayOfWeek>("days/write").WriteAsync(DayOfWeek.Friday);
+        await paxos.Register<DayOfWeek>("days/update").UpdateAsync(_ => DayOfWeek.Friday);
+        probe.Send(system.ActorOf(PaxosGateway.Props(paxos)), new Put<DayOfWeek>("days/put", DayOfWeek.Friday));
+        probe.Send(system.ActorOf(CoordinationGateway.Props(paxos)), new PutEphemeral<DayOfWeek>("days/held", DayOfWeek.Friday, probe.Ref));
 
-        Assert.Equal(prices, read.Select(item => item.Price));
-        Assert.Equal(["$[2].price"], WarnedPaths(cluster));
-        Assert.InRange(Counted.Created, prices.Count, 6 * prices.Count);
+        await using var days = await paxos.Registers.OpenViewAsync<string>("days/");
+        var all = await days.WaitUntilAsync(state => state.Items.Count == 4);
+        Assert.All(all.Items.Values, day => Assert.Equal("\"Friday\"", day.Value));
+
+        await Assert.ThrowsAsync<ArgumentException>(() => paxos.Register<HashSet<string>>("tags").WriteAsync(tags));
+        await Assert.ThrowsAsync<ArgumentException>(() => paxos.Register("tags", new JsonCodec<HashSet<string>>()).UpdateAsync(_ => tags));
+        Assert.Null(await paxos.Registers.ReadAsync("tags"));
     });
 
     [Fact]
@@ -157,7 +101,7 @@ public sealed class StoredJsonSpec
     });
 
     [Fact]
-    public Task A_codec_that_the_app_passes_stays_strict_and_warns() => RunAsync(async (cluster, paxos) =>
+    public Task A_codec_that_the_app_passes_stays_strict() => RunAsync(async (_, paxos) =>
     {
         var (text, strict) = (paxos.Register<string>("key"), paxos.Register("key", new JsonCodec<Point>()));
         foreach (var stored in (string[])["\uFEFF{}", "{} // none", """{"X":1,}"""])
@@ -168,7 +112,6 @@ public sealed class StoredJsonSpec
 
         await text.WriteAsync("""{"x":1}""");
         Assert.Equal(0, (await strict.ReadAsync())!.Value.X);
-        Assert.Single(Warnings(cluster));
     });
 
     [Fact]
@@ -189,12 +132,6 @@ public sealed class StoredJsonSpec
         await test(cluster, cluster["a"]);
     });
 
-    private static IEnumerable<string> Warnings(SimulatedCluster cluster) =>
-        cluster.LogOf("a").Select(entry => $"{entry.Message}").Where(line => line.Contains("Reads ignore", StringComparison.Ordinal));
-
-    private static IEnumerable<string> WarnedPaths(SimulatedCluster cluster) =>
-        Warnings(cluster).Select(line => line.Split("property ")[1].Split(' ')[0]);
-
     private static async Task<T> ReadAsync<T>(IPaxos paxos, string stored)
     {
         await paxos.Register<string>("key").WriteAsync(stored);
@@ -204,41 +141,6 @@ public sealed class StoredJsonSpec
     private sealed record Limits(int MaxItems, string Shop);
 
     private record struct Point(int X);
-
-    private sealed record Box(Point[]? Items, int Size);
-
-    private sealed class Counted
-    {
-        public Counted() => Created++;
-
-        public static int Created { get; private set; }
-
-        public int Price { get; set; }
-    }
-
-    private sealed class Twins
-    {
-        public int Id { get; set; }
-
-        public int ID { get; set; }
-
-        public int Size { get; set; }
-    }
-
-    [JsonPolymorphic(TypeDiscriminatorPropertyName = "Kind")]
-    [JsonDerivedType(typeof(Dot), "dot")]
-    private abstract record Shape;
-
-    private sealed record Dot(Point At) : Shape;
-
-    private sealed record Open(int Count)
-    {
-        [JsonExtensionData]
-        public Dictionary<string, JsonElement>? Others { get; init; }
-    }
-
-    [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)]
-    private sealed record Pruned(int Count);
 
     private sealed class CodedException(int code) : Exception
     {

@@ -5,11 +5,11 @@ using Paxos.TestKit.Clusters;
 
 namespace Paxos.TestKit.Tests.Values;
 
-/// <summary>Every way to read a typed register decodes, warns and fails alike, on a member and on a client.</summary>
+/// <summary>Every way to read a typed register decodes and fails alike, on a member and on a client.</summary>
 public sealed class WaysToReadSpec
 {
     private const string Key = "p/limits";
-    private const string Typo = """{"MaxItems":"six"}""";
+    private const string Typo = """{"maxItems":"six"}""";
 
     private static readonly string[] Ways = ["read", "update", "watch", "local watch", "view", "get", "subscribe"];
 
@@ -17,25 +17,19 @@ public sealed class WaysToReadSpec
         from way in Ways from process in (string[])["a", "app"] select new object[] { way, process };
 
     [Fact]
-    public Task A_read_is_lenient_warns_once_and_names_an_unreadable_key() =>
-        Each_way_is_lenient_warns_once_and_names_an_unreadable_key("read", "a");
+    public Task A_read_is_lenient_and_names_an_unreadable_key() =>
+        Each_way_is_lenient_and_names_an_unreadable_key("read", "a");
 
     [Theory]
     [Trait("Tier", "ci")]
     [MemberData(nameof(Table))]
-    public Task Each_way_is_lenient_warns_once_and_names_an_unreadable_key(string way, string process) => RunAsync(process, async app =>
+    public Task Each_way_is_lenient_and_names_an_unreadable_key(string way, string process) => RunAsync(process, async app =>
     {
         await app.WriteAsync(Key, "\uFEFF// staging\r\n{ \"maxItems\": 5, }");
         Assert.Equal(5, (await ReadAsync(app, way)).MaxItems);
-        Assert.Empty(app.Warnings);
 
-        foreach (var each in new[] { way, way, "read", "update" })
-        {
-            await app.WriteAsync(Key, """{"maxItems":6,"MaxItmes":7}""");
-            Assert.Equal(6, (await ReadAsync(app, each)).MaxItems);
-            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(10));
-            Assert.Contains($"$.MaxItmes from the register '{Key}'", Assert.Single(app.Warnings), StringComparison.Ordinal);
-        }
+        await app.WriteAsync(Key, """{"maxItems":"6","MaxItmes":7}""");
+        Assert.Equal(6, (await ReadAsync(app, way)).MaxItems);
 
         var version = await app.WriteAsync(Key, Typo);
         var failure = await Assert.ThrowsAsync<FormatException>(() => ReadAsync(app, way));
@@ -83,9 +77,6 @@ public sealed class WaysToReadSpec
 
     private sealed record App(SimulatedCluster Cluster, string Process, IPaxos Paxos)
     {
-        public IEnumerable<string> Warnings => Cluster.LogOf(Process).Select(entry => $"{entry.Message}")
-            .Where(line => line.Contains("has dropped", StringComparison.Ordinal));
-
         public async Task<ulong> WriteAsync(string key, string text) => (await Cluster["a"].Register<string>(key).WriteAsync(text)).Version;
 
         public SimulatedProbe Send(Func<Akka.Actor.IActorRef, GatewayRequest> request)

@@ -1,0 +1,65 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Paxos.Actors.Registers.Json;
+
+/// <summary>The JSON of registers, which people write too. A value reads as its author meant it, or not at all.</summary>
+internal static class RegisterJson
+{
+    /// <summary>The options that write a value, and describe its type. They take only exact names, so every type is valid.</summary>
+    public static readonly JsonSerializerOptions Options = new()
+    {
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+        ReadCommentHandling = JsonCommentHandling.Skip,
+        AllowTrailingCommas = true,
+        AllowOutOfOrderMetadataProperties = true,
+        NumberHandling = JsonNumberHandling.AllowReadingFromString,
+        Converters =
+        {
+            EnumNames.Instance, new Scalars.Booleans(), new Scalars.Strings(), new Scalars.Durations(),
+            new Dates.OfDateTime(), new Dates.OfDateTimeOffset(), new Dates.OfDateOnly(),
+        },
+    };
+
+    private static readonly JsonSerializerOptions ExactCase =
+        new(Options) { TypeInfoResolver = Options.TypeInfoResolver.WithAddedModifier(UnsetProperties.Guard) };
+
+    private static readonly JsonSerializerOptions AnyCase = new(ExactCase) { PropertyNameCaseInsensitive = true };
+
+    static RegisterJson()
+    {
+        Options.MakeReadOnly();
+        ExactCase.MakeReadOnly();
+        AnyCase.MakeReadOnly();
+    }
+
+    /// <summary>Returns the options that read this type. They write the same bytes as <see cref="Options"/>.</summary>
+    public static JsonSerializerOptions OptionsOf<T>() => Cache<T>.Reading;
+
+    /// <exception cref="JsonException">The text is not JSON, does not fit the type, or has more than one meaning.</exception>
+    public static T Read<T>(ReadOnlyMemory<byte> bytes)
+    {
+        var shape = Cache<T>.Shape;
+        using var names = new NameCheck(ToUtf8(bytes).Span, Cache<T>.Reading.PropertyNameCaseInsensitive);
+        return JsonSerializer.Deserialize<T>(names.Check(shape), Cache<T>.Reading)!;
+    }
+
+    /// <summary>Returns the text as UTF-8 without a byte order mark. Windows PowerShell saves files as UTF-16.</summary>
+    public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Span is not [0xFF or 0xFE or 0, ..])
+            return bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes;
+        using var reader = new StreamReader(new MemoryStream(bytes.ToArray()));
+        return Encoding.UTF8.GetBytes(reader.ReadToEnd());
+    }
+
+    // These are properties, so that an invalid type fails with the serializer's own exception.
+    private static class Cache<T>
+    {
+        public static JsonShape Shape => field ??= JsonShape.Of(typeof(T));
+
+        public static JsonSerializerOptions Reading => field ??= Shape.NeedsExactCase([]) ? ExactCase : AnyCase;
+    }
+}
