@@ -34,12 +34,8 @@ internal sealed class CoordinationGatewayActor(IPaxos paxos) : GatewayActor(paxo
     {
         switch (request)
         {
-            case HoldRequest asked when ProblemOf(asked) is { } problem:
-                Refuse(asked, problem);
-                break;
             case HoldRequest asked:
-                Reply(asked, new HoldRequested(asked.Name));
-                Gateway.Of(asked.Holder).Ask(new Hold(asked, Gateway, keyCreations));
+                OnHoldRequest(asked, new Requester(Sender, asked, Gateway));
                 break;
             case Release { Holder: null }:
                 Refuse(request, "The holder is null.");
@@ -52,6 +48,16 @@ internal sealed class CoordinationGatewayActor(IPaxos paxos) : GatewayActor(paxo
                 base.OnRequest(request);
                 break;
         }
+    }
+
+    private void OnHoldRequest(HoldRequest asked, Requester requester)
+    {
+        if (ProblemOf(asked) is { } problem)
+            requester.Fail(new ArgumentException(problem));
+        else if (requester is { IsAsk: true, Ask: null })
+            requester.Fail(new NotSupportedException("This version of Akka.NET hides whether an Ask has timed out. Use Tell."));
+        else
+            Gateway.Of(asked.Holder).Ask(new Hold(asked, requester, Gateway, keyCreations));
     }
 
     private static string? ProblemOf(HoldRequest request) => request switch

@@ -7,8 +7,9 @@ using Paxos.Actors.Registers;
 namespace Paxos.Coordination.Messaging;
 
 /// <summary>
-/// Asks a <see cref="CoordinationGateway"/> to hold something for an actor. The sender gets <see cref="HoldRequested"/>. The holder gets
-/// <see cref="Granted"/> and <see cref="GrantLost"/> in turns, because the gateway asks again after each loss.
+/// Asks a <see cref="CoordinationGateway"/> to hold something for an actor. The holder gets <see cref="Granted"/> and
+/// <see cref="GrantLost"/> in turns, because the gateway asks again after each loss. Another sender gets one <see cref="Granted"/> or
+/// <see cref="RequestFailed"/>. An Ask returns the grant or throws, and an Ask that times out or is canceled withdraws its request.
 /// </summary>
 /// <remarks>
 /// The request ends with a <see cref="Release"/>, when the holder stops, or with a <see cref="RequestFailed"/> to the holder. If the holder
@@ -87,9 +88,6 @@ public sealed record SubscribeLeader(string Name, IActorRef Subscriber, object? 
             yield return new CurrentLeader(Name, leader);
     }
 }
-
-/// <summary>The gateway has taken the request. The holder does not hold anything yet.</summary>
-public sealed record HoldRequested(string Name) : GatewayReply;
 
 /// <summary>The holder has the lock, leads, or has its key.</summary>
 /// <param name="Token">The fencing token of a lock or a leadership. A key has none, so its token is 0.</param>

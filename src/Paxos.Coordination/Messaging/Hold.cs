@@ -12,8 +12,10 @@ namespace Paxos.Coordination.Messaging;
 /// <para>Invariant: a grant is given back only when the calls made under it cannot be applied any more, or after its timeout.</para>
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The source of the token holds nothing that must be released.")]
-internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreSlim keyCreations) : StandingRequest
+internal sealed class Hold(HoldRequest first, Requester firstRequester, GatewayContext gateway, SemaphoreSlim keyCreations)
+    : StandingRequest
 {
+    private readonly Requesters requesters = new();
     private readonly CancellationTokenSource ended = new();
     private readonly CancellationTokenSource released = new();
 
@@ -21,12 +23,14 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
     private readonly TaskCompletionSource<Task> lastCalls = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile HoldRequest request = first;
 
-    // The last grant of which the holder has been told.
+    // The last grant that has reached the gateway's actor.
     private Grant? grant;
     private StandingRequest? lastRepetition;
     private IActorRef? releaser;
 
     public override string Name => request.Name;
+
+    private Requester FirstRequester => firstRequester;
 
     private bool IsKey => request.Kind == typeof(EphemeralKey);
 
@@ -37,6 +41,7 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
     public override void Repeat(StandingRequest again)
     {
         (request, lastRepetition) = (((Hold)again).request, again);
+        Add(((Hold)again).FirstRequester);
         if (grant is not { IsCurrent: true } current)
             return;
         request.Update(current.Held);
@@ -67,6 +72,7 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
     public override void End()
     {
         base.End();
+        requesters.Fail(new OperationCanceledException($"The request for '{Name}' was released, or its holder stopped, before the grant."));
         lastCalls.TrySetResult(EarlierCallsEndedAsync());
         released.Cancel();
         ended.Cancel();
@@ -78,11 +84,41 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
         lastCalls.TrySetResult(EarlierCallsEndedAsync());
         ended.Cancel();
         OnLost();
+        requesters.Fail(cause);
         TellHolder(new RequestFailed(request, cause));
     }
 
+    protected override void Start()
+    {
+        Add(firstRequester);
+        Pursue();
+    }
+
     // A key that has been lost comes back at once, even if its holder keeps failing.
-    protected override void Start() => gateway.After(IsKey && grant is not null ? TimeSpan.Zero : Pace.Pause, () => _ = RunAsync());
+    private void Pursue() => gateway.After(IsKey && grant is not null ? TimeSpan.Zero : Pace.Pause, () => _ = RunAsync());
+
+    private void Add(Requester requester)
+    {
+        requesters.Add(requester, request.Holder);
+        if (requester.Ask is { } ask)
+            _ = AwaitAskAsync(requester, ask);
+    }
+
+    private async Task AwaitAskAsync(Requester requester, Task ask)
+    {
+        await ask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        gateway.Post(() =>
+        {
+            requesters.Remove(requester);
+            EndIfAbandoned();
+        });
+    }
+
+    private void EndIfAbandoned()
+    {
+        if (!HasEnded && requesters.IsAbandoned)
+            Release(request.Holder);
+    }
 
     private void OnGranted(Grant acquired)
     {
@@ -101,7 +137,12 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
         if (HasEnded || !told.IsCurrent)
             return;
         Pace.OnAnswer();
-        TellHolder(new Granted(Name, told.Held.Token) { Check = () => !HasEnded && told.IsCurrent && told.Held.IsHeld });
+        var granted = new Granted(Name, told.Held.Token) { Check = () => !HasEnded && told.IsCurrent && told.Held.IsHeld };
+        // The code after an Ask relies on the grant. If that has expired, its loss is on the way, and the Ask waits for the next one.
+        if (granted.IsHeld)
+            requesters.Grant(granted);
+        TellHolder(granted);
+        EndIfAbandoned();
     }
 
     private void OnLost()
@@ -112,7 +153,11 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
         TellHolder(new GrantLost(Name, grant.Held.Token));
     }
 
-    private void TellHolder(GatewayReply news) => gateway.Tell(request.Holder, request, news);
+    private void TellHolder(GatewayReply news)
+    {
+        if (requesters.IsConfirmed)
+            gateway.Tell(request.Holder, request, news);
+    }
 
     // The first call for a grant fixes which calls count as earlier ones.
     private Task EarlierCallsEndedAsync() => grant is null ? Task.CompletedTask : grant.CallsEnded ??= AwaitCallsAsync(grant);
@@ -140,7 +185,7 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
             try
             {
                 await HoldUntilLostAsync().ConfigureAwait(false);
-                gateway.Post(Start);
+                gateway.Post(Pursue);
                 return;
             }
             catch (Exception e) when (Outages.MayPass(gateway.Paxos, e))

@@ -191,7 +191,7 @@ public sealed class CoordinationGatewaySpec
             Assert.IsType<ArgumentException>(failed.Cause, exactMatch: false);
         }
 
-        Assert.IsType<RequestFailed>(await app.Gateway.Ask<GatewayReply>(asker => new AcquireLock("x", asker), null, default));
+        await Assert.ThrowsAsync<ArgumentException>(() => app.Gateway.Ask<object>(asker => new AcquireLock("x", asker), null, default));
         Assert.True(grant.IsHeld);
     });
 
@@ -263,7 +263,6 @@ public sealed class CoordinationGatewaySpec
         public async Task<Granted> HoldAsync(string kind)
         {
             Probe.Send(Gateway, GatewayApp.RequestOf(kind, Probe.Ref));
-            await Probe.ExpectMsgAsync(new HoldRequested(Name));
             return await Probe.ExpectMsgAsync<Granted>();
         }
 
@@ -289,8 +288,7 @@ public sealed class CoordinationGatewaySpec
         {
             if (message is "fail")
                 throw new InvalidOperationException("The supervisor restarts this actor.");
-            if (message is not HoldRequested)
-                probe.Tell(message);
+            probe.Tell(message);
         }
     }
 }

@@ -196,7 +196,6 @@ public sealed class ReleaseOrderSpec
         var holder = app.Cluster.CreateTestProbe(app.Process);
         var request = RequestOf(kind, holder.Ref);
         holder.Send(app.Gateway, timeout is { } time ? request with { Options = new() { Timeout = time } } : request);
-        await holder.ExpectMsgAsync<HoldRequested>();
         return (holder, await holder.ExpectMsgAsync<Granted>());
     }
 

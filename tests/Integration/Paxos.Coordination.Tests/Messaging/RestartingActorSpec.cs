@@ -172,7 +172,7 @@ public sealed class RestartingActorSpec
             }),
             (_, message) =>
             {
-                if (message is Subscribed or HoldRequested)
+                if (message is Subscribed)
                     return;
                 Assert.IsNotType<GrantLost>(message);
                 answers.Add(VirtualTime.Elapsed.TotalSeconds);

@@ -134,7 +134,6 @@ public sealed class PartitionActorsSpec
     private static async Task ExpectRequestsAsync(SimulatedProbe gateway)
     {
         await gateway.ExpectMsgAsync<Paxos.Coordination.Messaging.Campaign>();
-        gateway.Reply(new HoldRequested("assigner"));
         await gateway.ExpectMsgAsync<Subscribe<byte[]>>();
         gateway.Reply(new Subscribed("workers/"));
     }

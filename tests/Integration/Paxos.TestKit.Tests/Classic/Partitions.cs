@@ -86,7 +86,7 @@ public sealed class Assigner : ReceiveActor, IWithTimers
 
         // After a restart, the answer to a write of the former instance may still arrive.
         Receive<GatewayReply>(reply => reply is PutSuccess or RequestFailed { Original: Put<string[]> }, _ => { });
-        Receive<GatewayReply>(reply => reply is HoldRequested or Subscribed, _ => { });
+        Receive<Subscribed>(_ => { });
 
         // The supervisor restarts this actor, and PreStart asks again.
         Receive<RequestFailed>(failed => Fail(failed.Cause));
@@ -186,7 +186,7 @@ public sealed class Worker : ReceiveActor
             plan = changed.Changes.SingleOrDefault()?.Value?.Value ?? [];
             onPlan();
         });
-        Receive<GatewayReply>(reply => reply is HoldRequested or Subscribed or Granted or GrantLost, _ => { });
+        Receive<GatewayReply>(reply => reply is Subscribed or Granted or GrantLost, _ => { });
         Receive<RequestFailed>(failed => Fail(failed.Cause));
     }
 
