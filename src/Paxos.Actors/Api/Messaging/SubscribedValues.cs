@@ -11,7 +11,7 @@ namespace Paxos.Actors.Messaging;
 internal sealed class SubscribedValues<T>(Subscribe<T> request, RegisterDecoder<T> decoder, Action<UnreadableValue>? onUnreadable)
 {
     // The last readable value of each key that exists.
-    private readonly Dictionary<string, Versioned<T>> good = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, KeptValue<T>> good = new(StringComparer.Ordinal);
 
     // The unreadable keys that hold a reset back.
     private readonly HashSet<string> awaited = new(StringComparer.Ordinal);
@@ -28,7 +28,7 @@ internal sealed class SubscribedValues<T>(Subscribe<T> request, RegisterDecoder<
         {
             if (decoder.TryDecode(@event, out var value, out var failure))
             {
-                Remember(@event.Key, value);
+                Remember(@event, value);
                 changes.Add(new Change<T>(@event.Key, value, batch.Revision, IsReset: false) { Position = @event.Position });
                 continue;
             }
@@ -38,7 +38,7 @@ internal sealed class SubscribedValues<T>(Subscribe<T> request, RegisterDecoder<
                 awaited.Add(@event.Key);
         }
         if (isResetDue && awaited.Count == 0)
-            return Reset(batch);
+            return Reset(batch, changes);
         if (changes.Count == 0)
             return null;
         return isResetDue
@@ -55,20 +55,23 @@ internal sealed class SubscribedValues<T>(Subscribe<T> request, RegisterDecoder<
         return [.. gone.Select(key => new Change<T>(key, Value: null, batch.Revision, IsReset: false))];
     }
 
-    private void Remember(string key, Versioned<T>? value)
+    private void Remember(RegisterEvent @event, Versioned<T>? value)
     {
-        awaited.Remove(key);
+        awaited.Remove(@event.Key);
         if (value is null)
-            good.Remove(key);
+            good.Remove(@event.Key);
         else
-            good[key] = value;
+            good[@event.Key] = new KeptValue<T>(@event, value);
     }
 
-    private Changed<T> Reset(RegisterBatch batch)
+    private Changed<T> Reset(RegisterBatch batch, List<Change<T>> unsent)
     {
         knowsAll = true;
-        var changes = good.OrderBy(each => each.Key, RegisterKey.ByBytes)
-            .Select(each => new Change<T>(each.Key, each.Value, batch.Revision, IsReset: true));
+        // Nobody has got the values of this batch yet, so they need no second decoding.
+        Dictionary<string, Versioned<T>?> decoded = new(StringComparer.Ordinal);
+        unsent.ForEach(change => decoded[change.Key] = change.Value);
+        var changes = good.OrderBy(each => each.Key, RegisterKey.ByBytes).Select(each => new Change<T>(
+            each.Key, decoded.GetValueOrDefault(each.Key) ?? each.Value.Read(each.Key, decoder), batch.Revision, IsReset: true));
         return Message(batch, isReset: true, Owing(batch, changes), batch.Position);
     }
 

@@ -76,16 +76,17 @@ internal static class Codecs
         }
     }
 
+    // This codec and the next one copy, because the log keeps commands, results and notifications while their owners reuse the buffers.
     private sealed class Array : ICodec<byte[]>
     {
-        public ReadOnlyMemory<byte> Encode(byte[] value) => value;
+        public ReadOnlyMemory<byte> Encode(byte[] value) => value.AsSpan().ToArray();
 
         public byte[] Decode(ReadOnlyMemory<byte> bytes) => bytes.ToArray();
     }
 
     private sealed class Memory : ICodec<ReadOnlyMemory<byte>>
     {
-        public ReadOnlyMemory<byte> Encode(ReadOnlyMemory<byte> value) => value;
+        public ReadOnlyMemory<byte> Encode(ReadOnlyMemory<byte> value) => value.ToArray();
 
         public ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> bytes) => bytes;
     }
