@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Node.Client;
 

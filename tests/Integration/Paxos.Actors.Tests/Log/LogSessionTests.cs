@@ -3,7 +3,6 @@ using Microsoft.Extensions.Time.Testing;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Platforms;
-using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Akka.Serialization;
 using Paxos.Actors.Messaging;
+using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol;

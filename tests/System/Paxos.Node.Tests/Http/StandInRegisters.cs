@@ -4,6 +4,7 @@ using System.Text;
 using System.Threading.Channels;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Node.Tests.Http;

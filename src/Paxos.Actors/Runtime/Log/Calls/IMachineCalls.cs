@@ -1,6 +1,5 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
-using Paxos.Actors.Registers;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring.Reports;
-using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;

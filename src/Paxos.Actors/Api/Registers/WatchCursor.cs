@@ -71,7 +71,7 @@ internal sealed class WatchCursor
     public bool Follow(WatchSource source)
     {
         Source = source.Hash;
-        if (Position is not { } at || source.Has(at))
+        if (Position is not { } at || source.Has(at.Source, at.Revision))
             return true;
         Position = null;
         return false;

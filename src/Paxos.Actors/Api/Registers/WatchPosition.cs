@@ -19,7 +19,7 @@ public readonly record struct WatchPosition : IParsable<WatchPosition>
 {
     private const string OwedReset = "reset";
 
-    /// <summary>The hash of the cluster and the group (<see cref="WatchSource"/>). 0: the position is a bare number.</summary>
+    /// <summary>The hash of the cluster and the group (<see cref="Log.WatchSource"/>). 0: the position is a bare number.</summary>
     internal ulong Source { get; init; }
 
     /// <summary>The consumer has all events through this revision. If a reset is owed, the reset must be at least this new.</summary>

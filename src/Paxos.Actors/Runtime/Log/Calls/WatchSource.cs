@@ -2,7 +2,7 @@ using System.IO.Hashing;
 using System.Text;
 using Paxos.Protocol;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Log;
 
 /// <summary>The log that a watch follows. It decides whether the revision of a position means anything here.</summary>
 /// <param name="Hash">Goes into the positions of the watch.</param>
@@ -26,8 +26,8 @@ internal readonly record struct WatchSource(ulong Hash, ulong OfFilter, ulong Fl
     public static uint FilterOf(string keyOrPrefix, bool isPrefix) =>
         (uint)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(keyOrPrefix), seed: isPrefix ? 1 : 0);
 
-    public bool Has(WatchPosition position) =>
-        position.Revision >= Floor && (position.Source == 0 || position.Source == Hash || position.Source == OfFilter);
+    /// <param name="hash">The hash in a position. 0: the position is a bare number.</param>
+    public bool Has(ulong hash, ulong revision) => revision >= Floor && (hash == 0 || hash == Hash || hash == OfFilter);
 
     // Stored positions contain the hash, so it must never change.
     private static ulong HashOf(string cluster, Lineage lineage, string group) =>
