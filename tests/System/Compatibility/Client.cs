@@ -30,6 +30,7 @@ for (var number = 1L; !stop.IsCompleted; number++)
     // A second application of the write would find the key, and return null.
     var once = new RegisterOptions { Condition = Condition.Absent, IdempotencyKey = name };
     Check(await AnswerAsync(() => paxos.Register<string>(name).PutAsync(value, once)) is not null, $"{name} was written twice");
+    await RetryAndUpdateAsync(number % 2 == 0 ? number : number / 2, number);
     Check(await AnswerAsync(() => paxos.DecideAsync(name, value)) == value, $"{name} has another decision");
     await AnswerAsync(() => last.PutAsync(number, new() { FencingToken = held.Token, IdempotencyKey = $"last/{number}" }));
     do
@@ -40,6 +41,17 @@ for (var number = 1L; !stop.IsCompleted; number++)
 }
 Check(held.IsHeld, "the lock is lost");
 Check((await AnswerAsync(() => paxos.Registers.ReadAsync("client-session")))?.Session == session.Id, "the key of the session is gone");
+
+// Many calls repeat the idempotency key of an earlier one, which other nodes may have served, under other log rules.
+async Task RetryAndUpdateAsync(long order, long count)
+{
+    var key = $"client-orders/{order}";
+    var once = new RegisterOptions { Condition = Condition.Absent, Ttl = timeout, IdempotencyKey = key };
+    var created = await AnswerAsync(() => paxos.Register<string>(key).PutAsync("""{"Count":0,"Note":"unknown"}""", once));
+    Check(created is not null, $"{key} was created twice");
+    var updated = await AnswerAsync(() => paxos.Register<Order>(key).UpdateAsync(old => old! with { Count = count }));
+    Check(await AnswerAsync(() => paxos.Register<Order>(key).ReadAsync()) == updated, $"the update of {key} is lost");
+}
 
 static void Check(bool holds, string otherwise)
 {
@@ -64,3 +76,5 @@ static async Task<T> AnswerAsync<T>(Func<Task<T>> call)
         }
     }
 }
+
+sealed record Order(long Count);

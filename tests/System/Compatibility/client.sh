@@ -1,14 +1,17 @@
 #!/usr/bin/env bash
-# Builds Client.cs against the libraries of the last release, once, and prints the path of the program.
-# usage: tests/System/Compatibility/client.sh
+# Builds an app of this folder against the libraries of the last release, once, and prints the path of the program.
+# usage: tests/System/Compatibility/client.sh [Client|Member] [FOLDER]    (with a folder: against the paxos.dll in it, and each time)
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
 release=$(tests/System/Compatibility/build.sh)
-folder=$release-client
+name=${1:-Client}
+source=$PWD/tests/System/Compatibility/$name.cs
+libraries=${2:-$release/src/Paxos.Node/bin/Debug/net10.0}
+folder=$release-$name${2:+-upgraded}
 
 # The copy is written last, so an interrupted build is never used.
-if ! cmp -s tests/System/Compatibility/Client.cs "$folder/built"; then
+if [ $# = 2 ] || ! cmp -s "$source" "$folder/built"; then
   rm -rf "$folder"
   mkdir -p "$folder"
   # Without this, MSBuild would use the file of the checkout around the folder.
@@ -23,12 +26,15 @@ if ! cmp -s tests/System/Compatibility/Client.cs "$folder/built"; then
     <InvariantGlobalization>true</InvariantGlobalization>
   </PropertyGroup>
   <ItemGroup>
-    <Compile Include="$PWD/tests/System/Compatibility/Client.cs" />
-    <Reference Include="$release/src/Paxos.Node/bin/Debug/net10.0/*.dll" Exclude="$release/src/Paxos.Node/bin/Debug/net10.0/paxos.dll" />
+    <Compile Include="$source" />
+    <Reference Include="$libraries/*.dll" Exclude="$libraries/paxos.dll;$libraries/*.Tests.dll" />
   </ItemGroup>
 </Project>
 PROJECT
   dotnet build "$folder" -o "$folder/out" --nologo -v q -nodeReuse:false -p:RunAnalyzers=false >&2
-  cp tests/System/Compatibility/Client.cs "$folder/built"
+  # A member needs the native library of SQLite, and a list that names it.
+  cp -r "$libraries/runtimes" "$folder/out"
+  cp "$libraries/paxos.deps.json" "$folder/out/client.deps.json"
+  cp "$source" "$folder/built"
 fi
 echo "$folder/out/client.dll"

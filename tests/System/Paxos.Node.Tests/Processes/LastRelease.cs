@@ -16,9 +16,16 @@ internal static class LastRelease
     /// <summary>Returns the path of tests/System/Compatibility/Client.cs, built against the release.</summary>
     public static Task<string> ClientAsync() => RunAsync("client.sh");
 
-    private static async Task<string> RunAsync(string script)
+    /// <summary>Returns the path of tests/System/Compatibility/Member.cs, built against the release.</summary>
+    public static Task<string> MemberAsync() => RunAsync("client.sh", "Member");
+
+    /// <summary>Returns the path of the same app, built against this version.</summary>
+    public static Task<string> UpgradedMemberAsync() => RunAsync("client.sh", "Member", AppContext.BaseDirectory);
+
+    private static async Task<string> RunAsync(string script, params string[] arguments)
     {
-        await using var run = new RunningProgram(["bash", Path.Combine(Repository.Root, "tests", "System", "Compatibility", script)]);
+        var path = Path.Combine(Repository.Root, "tests", "System", "Compatibility", script);
+        await using var run = new RunningProgram(["bash", path, .. arguments]);
         await run.SucceedAsync();
         return run.Output;
     }
