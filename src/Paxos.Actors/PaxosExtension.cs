@@ -69,6 +69,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             RemotingCheck.Check(system, Settings);
         var hasTls = new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl");
         usesTls = Tls.Of(system) is { AcceptsBoth: true } ? null : hasTls;
+        var shapes = new RecordedShapes(Settings, setup.Machines, Logger);
         (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
         IsNew = !directory.IsFormed;
         var sessionKeys = setup.Users is null ? null : new SessionKeyCheck(setup.Users, node.Platform.Time);
@@ -79,7 +80,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         // Every user may read the status, also one without the permission for a key.
         node.Board.Reported.Notices.Derive(NoticeTopic.Values, () =>
             store.ValueWarnings!.Unreadable.Notice(namesKeys: setup.Users is null) is { } text ? [new Notice(text) { Level = null }] : []);
-        machines = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.Host(Settings, node.Time, store.ValueWarnings!));
+        machines = setup.Machines.ToDictionary(each => each.Name, each => each.Host(Settings, node.Time, store.ValueWarnings!, shapes));
+        shapes.Save();
         var hosted = new Dictionary<string, HostedMachine>(machines);
         if (Settings.KeepsLeases)
             hosted.Add(LeaseGroup.Name, LeaseGroup.Host(Settings));

@@ -5,7 +5,7 @@ using Paxos.Protocol.Log;
 namespace Paxos.Samples.Bank;
 
 /// <summary>The command of the bank. It is sent and stored as JSON.</summary>
-/// <param name="MayOverdraw">Added in version 1. An older release would ignore it, and refuse a transfer that the others make.</param>
+/// <param name="MayOverdraw">Added in version 1, so <see cref="Bank.VersionOf"/> asks for that version if it is set.</param>
 public sealed record Transfer(string From, string To, long Amount, bool MayOverdraw = false);
 
 /// <summary>

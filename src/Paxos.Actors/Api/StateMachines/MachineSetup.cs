@@ -34,9 +34,12 @@ internal abstract class MachineSetup(string name)
     /// <summary>Warns if a command or a result may be unreadable.</summary>
     public abstract void CheckCalls(ValueWarnings warnings);
 
+    /// <summary>Returns the shapes of the commands and the state in this release.</summary>
+    public abstract ShapeRecord Shapes();
+
     /// <summary>Creates the group of the machine, with its log.</summary>
     /// <param name="clock">The node's clock for sessions.</param>
-    public abstract HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings);
+    public abstract HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings, RecordedShapes shapes);
 
     /// <summary>
     /// Returns an <see cref="IStateMachineClient{TCommand,TResult}"/> for the machine of a cluster of which this node is not a member.
@@ -64,7 +67,7 @@ internal sealed class MachineSetup<TCommand, TResult>(
         warnings.CheckReadable(Name, "result", results);
     }
 
-    public override HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings)
+    public override HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings, RecordedShapes shapes)
     {
         var rules = NewMachine();
         var newest = rules.NewestVersion;
@@ -87,14 +90,23 @@ internal sealed class MachineSetup<TCommand, TResult>(
         {
             NewestVersion = newest,
             VersionOf = rules.VersionOf,
+            OnVersion = version => shapes.OnVersion(Name, version),
         };
+        var gate = new ShapeGate<TCommand>(Name, shapes, commands, rules.VersionOf);
         var calls = new LogCalls(group, settings, clock);
-        var client = new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, warnings.Watch(commands), results, warnings.Unreadable);
-        return new HostedMachine(group, client, rules.Refuse) { Spare = rules };
+        var client = new ReplicatedMachine<TCommand, TResult>(
+            Name, calls, rules, warnings.Watch(commands), results, warnings.Unreadable, gate.Refuse);
+        return new HostedMachine(group, client, command => rules.Refuse(command) ?? gate.RefuseOfClient(command)) { Spare = rules };
     }
 
     public override object Connect(IMachineCalls calls, ValueWarnings warnings) =>
         new StateMachineClient<TCommand, TResult>(Name, calls, warnings.Watch(commands), results, NewMachine().Refuse, warnings.Unreadable);
+
+    public override ShapeRecord Shapes()
+    {
+        var machine = NewMachine();
+        return ShapeRecord.Of(machine.NewestVersion, ShapeBuilder.Of(commands), machine.Machine.StateShape);
+    }
 
     private MachineAdapter<TCommand, TResult> NewMachine() => new(create(), commands, results);
 }

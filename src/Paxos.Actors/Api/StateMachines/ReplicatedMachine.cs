@@ -1,5 +1,6 @@
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
+using Paxos.Protocol;
 
 namespace Paxos.Actors.StateMachines;
 
@@ -7,18 +8,19 @@ namespace Paxos.Actors.StateMachines;
 /// <param name="rules">A machine that applies no commands. It only says whether a command makes sense.</param>
 internal sealed class ReplicatedMachine<TCommand, TResult>(
     string name, LogCalls calls, MachineAdapter<TCommand, TResult> rules, ICodec<TCommand> commands, ICodec<TResult> results,
-    UnreadableValues unreadable)
-    : StateMachineClient<TCommand, TResult>(name, calls, commands, results, rules.Refuse, unreadable),
+    UnreadableValues unreadable, Func<Value, string?> refuseWrite)
+    : StateMachineClient<TCommand, TResult>(name, calls, commands, results, rules.Refuse, unreadable, refuseWrite),
         IReplicatedMachine<TCommand, TResult>
 {
     private readonly LogCalls calls = calls;
     private readonly ICodec<TCommand> commands = commands;
     private readonly ICodec<TResult> results = results;
     private readonly UnreadableValues unreadable = unreadable;
+    private readonly Func<Value, string?> refuseWrite = refuseWrite;
 
     /// <inheritdoc cref="LogCalls.WithInlineContinuations"/>
     public ReplicatedMachine<TCommand, TResult> WithInlineContinuations() =>
-        new(Name, calls.WithInlineContinuations(), rules, commands, results, unreadable);
+        new(Name, calls.WithInlineContinuations(), rules, commands, results, unreadable, refuseWrite);
 
     public Task<TAnswer> QueryAsync<TMachine, TAnswer>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)

@@ -25,6 +25,9 @@ public abstract class StateMachine<TCommand, TResult>
     /// <summary>The size to which the current command may grow the state, in bytes. 0: there is no limit.</summary>
     internal long LimitBytes { get; set; }
 
+    /// <summary>Null: the format of the snapshots is unknown.</summary>
+    internal virtual JsonShape[]? StateShape => null;
+
     /// <inheritdoc cref="IStateMachine.Settings"/>
     internal virtual Value ReplicatedSettings { get => default; set { } }
 

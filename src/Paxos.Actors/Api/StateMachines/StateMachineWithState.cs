@@ -29,6 +29,8 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
         State = initial;
     }
 
+    internal override JsonShape[]? StateShape => ShapeBuilder.Of(codec);
+
     /// <summary>The replicated state. No other field or property of the machine is in a snapshot.</summary>
     public TState State { get; protected set; }
 

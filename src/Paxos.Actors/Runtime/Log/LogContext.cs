@@ -79,6 +79,9 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
 
     public int NewestVersion => log.NewestVersion;
 
+    /// <inheritdoc cref="LogGroup.OnVersion"/>
+    public Action<int>? OnVersion => log.OnVersion;
+
     /// <summary>The limits that this node, as the leader, writes into the next batch.</summary>
     public BatchLimits BatchLimits
     {

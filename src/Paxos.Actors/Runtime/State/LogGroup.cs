@@ -37,6 +37,9 @@ internal sealed class LogGroup : IDisposable
     /// <summary>Returns the version that a command needs. Null: the state machine has no versions.</summary>
     public Func<Value, int>? VersionOf { get; init; }
 
+    /// <summary>Called when the replica has reached a higher version, before the board shows it.</summary>
+    public Action<int>? OnVersion { get; init; }
+
     public LogBoard Board { get; }
 
     /// <summary>Null: the node has not joined its cluster yet. Any thread may read it.</summary>

@@ -51,7 +51,10 @@ internal sealed class ReplicaReport
         if (log.Board.Rules is > 0 and var before && replica.Rules > before)
             logger.Info("Group {0} uses log rules {1} from now on. Older versions can no longer take part.", Group, replica.Rules);
         if (replica.Version > log.Board.Version)
+        {
+            log.OnVersion?.Invoke(replica.Version);
             logger.Info("Group {0} uses version {1} of its state machine. Older releases can no longer serve it.", Group, replica.Version);
+        }
         log.Board.PublishRules(replica.Rules, Math.Max(log.Board.Version, replica.Version));
         if (!ReferenceEquals(settings, replica.Settings))
             OnSettings();

@@ -1,0 +1,114 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.Json;
+using Akka.Event;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
+using Paxos.Actors.Storage;
+
+namespace Paxos.Actors.StateMachines;
+
+/// <summary>Keeps the shapes of this node's state machines in the data directory, and refuses a release that has lost a part.</summary>
+/// <remarks>
+/// Invariant: each release that starts on this node has all names and numbers that are recorded for the version in force. The file is no
+/// part of the replicated data, so the node also runs if it cannot read or write it.
+/// </remarks>
+internal sealed class RecordedShapes
+{
+    public const string FileName = "shapes";
+
+    private const int MaxNamedLosses = 10;
+
+    private readonly Lock gate = new();
+    private readonly ConcurrentDictionary<string, ShapeRecord> records = new();
+    private readonly Dictionary<string, ShapeRecord> release = [];
+    private readonly ILoggingAdapter logger;
+    private readonly string path;
+    private byte[] written = [];
+
+    /// <summary>Checks the release, and writes nothing. So call this before the data directory is opened.</summary>
+    /// <exception cref="PaxosConfigurationException">The release would read stored commands or snapshots differently.</exception>
+    public RecordedShapes(PaxosSettings settings, IReadOnlyList<MachineSetup> machines, ILoggingAdapter logger)
+    {
+        this.logger = logger;
+        path = Path.GetFullPath(Path.Combine(settings.DataDirectory, FileName));
+        if (settings.IsSingleNode || machines.Count == 0)
+            return;
+        if (File.Exists(Path.Combine(settings.DataDirectory, DataDirectory.IdentityName)))
+            Read();
+        foreach (var machine in machines)
+        {
+            var (own, recorded) = (machine.Shapes(), records.GetValueOrDefault(machine.Name));
+            if (recorded?.LossesIn(own) is [_, ..] losses)
+                throw Refusal(machine.Name, recorded.Version, losses);
+            if (recorded is not null || own is not { Commands: null, State: null })
+                (release[machine.Name], records[machine.Name]) = (own, recorded?.AfterStart(own) ?? own);
+        }
+    }
+
+    /// <summary>Returns null if the machine is not checked. Any thread may call it.</summary>
+    public (ShapeRecord Release, ShapeRecord Recorded)? Of(string machine) =>
+        release.TryGetValue(machine, out var own) ? (own, records[machine]) : null;
+
+    /// <summary>Call this when a replica has reached a version, before commands of that version are admitted.</summary>
+    public void OnVersion(string machine, int version)
+    {
+        if (Of(machine) is not var (own, recorded))
+            return;
+        records[machine] = recorded.AfterVersion(version, own);
+        Save();
+    }
+
+    /// <summary>Writes the file if it has changed. The caller holds the lock of the data directory.</summary>
+    public void Save()
+    {
+        if (release.Count == 0)
+            return;
+        lock (gate)
+        {
+            var sorted = records.ToArray().OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary();
+            var json = JsonSerializer.Serialize(sorted, ShapeRecordFormat.Default.DictionaryStringShapeRecord);
+            var bytes = ChecksummedText.Encode($"{json}\n");
+            try
+            {
+                if (!bytes.AsSpan().SequenceEqual(written))
+                    new DurableFile().Replace(path, bytes);
+                written = bytes;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                logger.Warning(
+                    "The file {0} cannot be written: {1} The node goes on, but may not notice if the next release changes the commands or "
+                    + "enums of a state machine. Check the disk, and restart the node with this release.", path, e.Message);
+            }
+        }
+    }
+
+    private void Read()
+    {
+        if (!File.Exists(path))
+            return;
+        try
+        {
+            var bytes = File.ReadAllBytes(path);
+            var json = Encoding.UTF8.GetString(bytes).Split('\n')[0];
+            if (!bytes.AsSpan().SequenceEqual(ChecksummedText.Encode($"{json}\n")))
+                throw new IOException("Its checksum does not match.");
+            foreach (var (machine, record) in JsonSerializer.Deserialize(json, ShapeRecordFormat.Default.DictionaryStringShapeRecord) ?? [])
+                records[machine] = record;
+            written = bytes;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        {
+            logger.Warning(
+                "The file {0} cannot be read: {1} The node records the commands and enums of this release, without comparing them with "
+                + "those of the last one.", path, e.Message);
+        }
+    }
+
+    private PaxosConfigurationException Refusal(string machine, int version, List<string> losses) => new(
+        $"This release would misread the commands or snapshots of version {version} of the state machine '{machine}': "
+        + $"{string.Join(", and ", losses.Take(MaxNamedLosses))}. Nothing was changed, so the last release still starts. Declare each of "
+        + "them again. [JsonPropertyName] keeps the stored name of a property, and an enum member can keep its number with '= N'. If no "
+        + $"log entry, snapshot or running release uses them, delete the file {path} instead. See docs/guide/changes.md.");
+}

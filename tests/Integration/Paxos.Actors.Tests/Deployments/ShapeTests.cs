@@ -1,0 +1,122 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Paxos.Actors.Registers;
+using Paxos.Actors.StateMachines;
+
+namespace Paxos.Actors.Tests.Deployments;
+
+/// <summary>Which changes of a type keep a release from starting.</summary>
+public sealed class ShapeTests
+{
+    private static readonly JsonSerializerOptions Names = new() { Converters = { new JsonStringEnumConverter() } };
+
+    private static readonly Dictionary<string, (Func<List<string>> Losses, string? Named)> Changes = new()
+    {
+        ["a renamed class"] = (Commands<Box<int>, Crate<int>>, null),
+        ["a renamed property with its stored name"] = (Commands<Box<int>, KeptName>, null),
+        ["an added property"] = (Commands<Box<int>, Larger>, null),
+        ["another collection"] = (Commands<List<Box<int>>, Crate<int>[]>, null),
+        ["a removed computed property"] = (Commands<Computing, Box<int>>, null),
+        ["an appended enum member"] = (Commands<Box<Status>, Box<Appended?>>, null),
+        ["a renamed enum member with an alias"] = (Commands<Status, Aliased>, null),
+        ["a renumbered enum that is written as names"] = (() => Commands<Status, Inserted>(Names, Names), null),
+        ["a renumbered enum whose property writes names"] = (Commands<Named<Status>, Named<Inserted>>, null),
+        ["a renumbered enum of keys"] = (Commands<Dictionary<Status, int>, Dictionary<Inserted, int>>, null),
+        ["an enum of the runtime"] = (Commands<DayOfWeek, DateTimeKind>, null),
+        ["a renamed subtype with its discriminator"] = (Commands<IOne, ITwo>, null),
+        ["a recursive type"] = (Commands<Tree<Status>, Tree<Appended>>, null),
+        ["a removed property"] = (Commands<Larger, Box<int>>, "the property command.More is removed"),
+        ["an ignored property"] = (Commands<Larger, Ignoring>, "the property command.More is removed"),
+        ["a property that is only computed"] = (Commands<Larger, Computing>, "the property command.More is removed"),
+        ["a nested property"] = (Commands<Box<List<Larger>>, Box<List<Box<int>>>>, "command.Value[].More"),
+        ["a property of a pair"] = (Commands<KeyValuePair<int, Larger>, KeyValuePair<int, Box<int>>>, "command.Value.More"),
+        ["another naming policy"] = (() => Commands<Box<int>, Box<int>>(null, JsonSerializerOptions.Web), "command.Value"),
+        ["a removed subtype"] = (Commands<ITwo, IOne>, "the type command(2) is removed"),
+        ["another name of the discriminator"] = (Commands<IOne, IKind>, "the discriminator command.$type"),
+        ["an inserted enum member"] = (Commands<Box<Status>, Box<Inserted>>, "Paid of command.Value is written as 2 instead of 1"),
+        ["an inserted member in a recursive type"] = (Commands<Tree<Status>, Tree<Inserted>>, "Paid of command.Value"),
+        ["a removed enum member"] = (Commands<Appended, Status>, "Refunded of command is removed"),
+        ["a removed member that is written as its name"] = (Commands<Named<Appended>, Named<Status>>, "Refunded of command.Value"),
+        ["a removed key"] = (Commands<Dictionary<Appended, int>, Dictionary<Status, int>>, "Refunded of command[key]"),
+        ["names instead of numbers"] = (() => Commands<Status, Status>(null, Names), "Open of command is written as its name"),
+        ["a removed property of the state"] = (States<Box<Box<Status>>, Box<Tree<Status>[]>>, null),
+        ["a rollback of a member in the state"] = (States<Status, Appended, Status>, null),
+        ["an inserted member in the state"] = (States<Dictionary<string, Status>, Dictionary<string, Inserted>>, "Paid of state[]"),
+        ["a removed member in the state"] = (States<Appended, Status>, "Refunded of state is removed"),
+        ["a renumbered addition in the state"] = (States<Status, Appended, AppendedTwice>, "Refunded of state is written as 3"),
+    };
+
+    private enum Status { Open, Paid }
+
+    private enum Appended { Open, Paid, Refunded }
+
+    private enum AppendedTwice { Open, Paid, Lost, Refunded }
+
+    private enum Inserted { Open, Declined, Paid }
+
+    private enum Aliased { Open, Settled, Paid = Settled }
+
+    [JsonDerivedType(typeof(Box<int>), "box")]
+    private interface IOne;
+
+    [JsonDerivedType(typeof(Crate<int>), "box")]
+    [JsonDerivedType(typeof(Larger), 2)]
+    private interface ITwo;
+
+    [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
+    [JsonDerivedType(typeof(Box<int>), "box")]
+    private interface IKind;
+
+    public static TheoryData<string> AllChanges => [.. Changes.Keys];
+
+    [Theory]
+    [MemberData(nameof(AllChanges))]
+    public void A_change_is_a_loss_only_if_stored_JSON_would_be_misread(string change)
+    {
+        var (losses, named) = Changes[change];
+
+        if (named is null)
+            Assert.Empty(losses());
+        else
+            Assert.Contains(losses(), loss => loss.Contains(named, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_codec_of_the_app_has_no_shape() => Assert.Null(ShapeBuilder.Of(Codecs.For<string>()));
+
+    private static List<string> Commands<TOld, TNew>() => Commands<TOld, TNew>(null, null);
+
+    private static List<string> Commands<TOld, TNew>(JsonSerializerOptions? old, JsonSerializerOptions? next) =>
+        Stored(ShapeRecord.Of(0, ShapeBuilder.Of(new JsonCodec<TOld>(old)), null))
+            .LossesIn(ShapeRecord.Of(0, ShapeBuilder.Of(new JsonCodec<TNew>(next)), null));
+
+    private static List<string> States<TOld, TNew>() => States<TOld, TOld, TNew>();
+
+    private static List<string> States<TFirst, TSecond, TThird>() =>
+        Stored(State<TFirst>().AfterStart(State<TSecond>())).LossesIn(State<TThird>());
+
+    private static ShapeRecord State<T>() => ShapeRecord.Of(0, null, ShapeBuilder.Of(Codecs.ForState<T>()));
+
+    private static ShapeRecord Stored(ShapeRecord record) => JsonSerializer.Deserialize(
+        JsonSerializer.Serialize(record, ShapeRecordFormat.Default.ShapeRecord), ShapeRecordFormat.Default.ShapeRecord)!;
+
+    private sealed record Box<T>(T Value) : IOne, IKind;
+
+    private sealed record Crate<T>(T Value) : ITwo;
+
+    private sealed record KeptName([property: JsonPropertyName("Value")] int Amount);
+
+    private sealed record Larger(int Value, int More) : ITwo;
+
+    private sealed record Ignoring(int Value, [property: JsonIgnore] int More);
+
+    private sealed record Computing(int Value)
+    {
+        public int More => Value + 1;
+    }
+
+    private sealed record Named<T>([property: JsonConverter(typeof(JsonStringEnumConverter))] T? Value)
+        where T : struct;
+
+    private sealed record Tree<T>(List<Tree<T>> Children, T Value);
+}
