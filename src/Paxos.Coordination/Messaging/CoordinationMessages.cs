@@ -61,11 +61,11 @@ public sealed record PutEphemeral<T>(string Name, T Value, IActorRef Holder, obj
     internal override Type Kind => typeof(EphemeralKey);
 
     internal override Task<IHeldLock> AcquireAsync(IPaxos paxos, CancellationToken ct) =>
-        EphemeralKey.CreateAsync(paxos.Registers, Name, Encode(paxos.Registers), Options.Timeout, ct);
+        EphemeralKey.CreateAsync(paxos.Registers, Name, Encode(), Options.Timeout, ct);
 
     internal override void Update(IHeldLock held) => ((EphemeralKey)held).Change(Encode);
 
-    private byte[] Encode(IRegisterStore store) => Codecs.ForRegister(Codec).Encode(Value).ToArray();
+    private byte[] Encode() => Codecs.ForRegister(Codec).Encode(Value).ToArray();
 }
 
 /// <summary>Ends the holder's requests with this name: it releases a lock, resigns from an election, and deletes a key.</summary>

@@ -37,7 +37,7 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
     }
 
     /// <summary>Writes another value after the earlier changes. Only the gateway's actor calls it.</summary>
-    public void Change(Func<IRegisterStore, byte[]> encode) => lastChange = ChangeAsync(lastChange, encode);
+    public void Change(Func<byte[]> encode) => lastChange = ChangeAsync(lastChange, encode);
 
     public ValueTask DisposeAsync()
     {
@@ -47,12 +47,12 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
 
     private Task<Written> WriteAsync(CancellationToken ct) => store.PutAsync(key, value, new() { Session = session.Id }, ct);
 
-    private async Task ChangeAsync(Task earlier, Func<IRegisterStore, byte[]> encode)
+    private async Task ChangeAsync(Task earlier, Func<byte[]> encode)
     {
         await earlier.ConfigureAwait(false);
         try
         {
-            (var before, value) = (value, encode(store));
+            (var before, value) = (value, encode());
             if (!before.AsSpan().SequenceEqual(value))
                 await WriteChangeAsync().ConfigureAwait(false);
         }

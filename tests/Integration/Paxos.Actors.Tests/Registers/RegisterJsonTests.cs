@@ -131,6 +131,8 @@ public sealed class RegisterJsonTests
     {
         Assert.Equal(4, Read<Unset>("{'Upper':'A','Name':'a','hosts':[],'Secret':null,'Port':80,'Twice':7,'Filled':[4]}").Filled[0]);
         Refuses<Unset[]>("[{'hosts':['a']}]", "[{'Secret':'s'}]", "[{'port':8080}]", "[{'Tags':['a']}]", "[{'Upper':'B','Name':'a'}]");
+        Refuses<Unset>("{'modes':['Open','Closed']}");
+        Refuses<(int, int)>("{'item1':1}");
         Assert.Contains("Unset.Port", Assert.Throws<FormatException>(() => Read<Unset>("{'Port':1}")).Message);
     }
 
@@ -237,6 +239,8 @@ public sealed class RegisterJsonTests
         public List<string> Hosts { get; } = [];
 
         public IReadOnlyList<string> Tags => tags;
+
+        public IReadOnlySet<Mode> Modes { get; } = new HashSet<Mode> { Mode.Open };
 
         public string? Secret { get; private set; }
 

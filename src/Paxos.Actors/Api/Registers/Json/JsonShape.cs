@@ -22,6 +22,9 @@ internal sealed class JsonShape
         Properties = [.. info.Properties.Where(property => !property.IsExtensionData)];
         HasExtensionData = Properties.Length < info.Properties.Count;
         Required = [.. Properties.Index().Where(each => IsRequired(each.Item)).Select(each => each.Index)];
+        SkippedFields = info.Kind == JsonTypeInfoKind.Object && !HasExtensionData
+            ? [.. StateMember.Of(info).Where(member => member is { IsField: true, IsPublic: true, Json: null })]
+            : [];
         EnumKeys = info.KeyType is { IsEnum: true } key ? info.Options.GetConverter(key) as EnumNames.IKeys : null;
         values = new JsonShape?[Properties.Length];
         exact = Properties.Index().ToDictionary(each => each.Item.Name, each => each.Index).GetAlternateLookup<ReadOnlySpan<char>>();
@@ -38,6 +41,9 @@ internal sealed class JsonShape
 
     /// <summary>The indexes of the properties that are parameters of the constructor, and have no default.</summary>
     public int[] Required { get; }
+
+    /// <summary>The public fields that JSON neither writes nor reads.</summary>
+    public StateMember[] SkippedFields { get; }
 
     /// <summary>Null unless this is a dictionary whose keys are enums.</summary>
     public EnumNames.IKeys? EnumKeys { get; }

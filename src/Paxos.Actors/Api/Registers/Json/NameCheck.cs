@@ -103,6 +103,11 @@ internal ref struct NameCheck(ReadOnlySpan<byte> text, bool ignoresCase)
             }
             if (index >= 0 ? seen[index] : !shape.HasExtensionData && name.Equals(discriminator, StringComparison.OrdinalIgnoreCase))
                 throw Refusal(reader, "occurs twice in its object, perhaps in another letter case. Remove one of them.");
+            foreach (var field in index < 0 ? shape.SkippedFields : [])
+            {
+                if (name.Equals(field.Name, StringComparison.OrdinalIgnoreCase))
+                    throw new JsonException(Remedy.Of(field, $"{Remedy.NameOf(shape.Info.Type)}.{field.Name}"));
+            }
             if (index >= 0)
                 seen[index] = true;
             else if (unknown.TokenType == JsonTokenType.None)

@@ -24,29 +24,45 @@ internal static class UnsetProperties
 
     private static void Guard(JsonTypeInfo info, JsonPropertyInfo property, StateMember member)
     {
+        var get = property.Get!;
+        if (property.CustomConverter is null && new ReadCheck(RegisterJson.Options).Problems(member.Type).Any())
+            property = AsElement(info, property);
         // A later setter or the app's callback may still produce the value.
         var (differing, onDeserialized) = (new ConditionalWeakTable<object, object?>(), info.OnDeserialized);
         property.Set = (owner, stored) =>
         {
-            if (!AreSame(property.Get!(owner), stored, member.Type))
+            if (!AreSame(get(owner), stored, member.Type))
                 differing.AddOrUpdate(owner, stored);
         };
         info.OnDeserialized = owner =>
         {
             onDeserialized?.Invoke(owner);
-            if (differing.Remove(owner, out var stored) && !AreSame(property.Get!(owner), stored, member.Type))
+            if (differing.Remove(owner, out var stored) && !AreSame(get(owner), stored, member.Type))
                 throw new JsonException(Remedy.Of(member, $"{Remedy.NameOf(info.Type)}.{member.Name}"));
         };
+    }
+
+    // JSON cannot create the property's type, so it reads the stored text as it is.
+    private static JsonPropertyInfo AsElement(JsonTypeInfo info, JsonPropertyInfo typed)
+    {
+        var element = info.CreateJsonPropertyInfo(typeof(JsonElement), typed.Name);
+        element.Order = typed.Order;
+        element.Get = owner => JsonSerializer.SerializeToElement(typed.Get!(owner), typed.PropertyType, RegisterJson.Options);
+        element.ShouldSerialize = (owner, _) => typed.ShouldSerialize?.Invoke(owner, typed.Get!(owner)) ?? true;
+        return info.Properties[info.Properties.IndexOf(typed)] = element;
     }
 
     // A computed property holds no data, unless it shows a field.
     private static bool IsSkipped(StateMember member, JsonTypeInfo owner) => member is { IsRead: false, Json.IsExtensionData: false }
         && (owner.PreferredPropertyObjectCreationHandling != JsonObjectCreationHandling.Populate || StateMember.IsScalar(member.Type))
         && (member.IsStored || TypeCheck.IsLost(member, owner) || StateMember.DataFields(owner.Type).Any(field =>
-            field.IsInitOnly && field.Name.TrimStart('_').Equals(member.Name, StringComparison.OrdinalIgnoreCase)))
-        && !new ReadCheck(RegisterJson.Options).Problems(member.Type).Any();
+            field.IsInitOnly && field.Name.TrimStart('_').Equals(member.Name, StringComparison.OrdinalIgnoreCase)));
 
+    // Earlier releases wrote with the default options.
     private static bool AreSame(object? own, object? stored, Type type) => Equals(own, stored)
         || (own, stored) is (ICollection { Count: 0 }, ICollection { Count: 0 })
-        || JsonSerializer.Serialize(own, type, RegisterJson.Options) == JsonSerializer.Serialize(stored, type, RegisterJson.Options);
+        || (stored is JsonElement text
+            ? JsonElement.DeepEquals(text, JsonSerializer.SerializeToElement(own, type, RegisterJson.Options))
+                || JsonElement.DeepEquals(text, JsonSerializer.SerializeToElement(own, type))
+            : JsonSerializer.Serialize(own, type, RegisterJson.Options) == JsonSerializer.Serialize(stored, type, RegisterJson.Options));
 }
