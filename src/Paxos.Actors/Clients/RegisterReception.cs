@@ -1,4 +1,5 @@
 using Paxos.Actors.Decisions;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
@@ -14,6 +15,9 @@ namespace Paxos.Actors.Clients;
 /// <summary>Checks and begins the commands and queries that clients send for the registers.</summary>
 internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup> registers, IRegisterStore store, GatheredCalls gathered)
 {
+    // The rules of a log never decrease.
+    private bool CanKeepLifetimes => field = field || registers.All(GroupCalls.CanKeep);
+
     public void BeginCommand(Proto.Call call, ReplyBox box, User? user)
     {
         var encoded = new Value(call.Command.Memory);
@@ -24,6 +28,8 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
         if (!ReferenceEquals(command, asked))
             encoded = command.Encode();
         var only = node.Settings.KeyLayout.GroupOf(command);
+        if (command is RegisterCommand.Put { KeepsLifetime: true } && !GroupCalls.CanKeep(registers[only ?? 0]))
+            throw new NotAppliedException(NotAppliedReason.NoQuorum, "This member has not reached log rules 13 yet. Try again.");
         // Once a transaction is applied, its reply cannot be refused.
         if (box.IsFull && command is RegisterCommand.Transaction transaction && transaction.Steps.Any(step => step is RegisterCommand.Get))
             throw box.Refuse();
@@ -81,6 +87,10 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
         return RegisterReply.ToProto(answer with { Next = answer.Next ?? page.Next });
     }
 
-    private static Func<IStateMachine, Proto.Reply> Answering(LogGroup group, RegisterQuery query) =>
-        machine => RegisterReply.ToProto(((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs));
+    private Func<IStateMachine, Proto.Reply> Answering(LogGroup group, RegisterQuery query) => machine =>
+    {
+        var reply = RegisterReply.ToProto(((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs));
+        reply.CanKeepLifetimes = CanKeepLifetimes;
+        return reply;
+    };
 }

@@ -11,11 +11,17 @@ namespace Paxos.Actors.Clients;
 /// <summary>Calls for the registers of a cluster of which the app is not a member.</summary>
 internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 {
+    private volatile bool canKeepLifetimes;
+
     public SessionContext Context => client.Sessions;
+
+    public bool CanKeepLifetimes => canKeepLifetimes;
 
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) };
+        if (command is RegisterCommand.Put { KeepsLifetime: true })
+            return KeepingAsync(client.ApplyAsync(call, idempotencyKey, options.Generation, ct));
         // These commands are safe to retry at another member.
         return command.IsUrgent
             ? client.SendAsync(call, isLimited: false, isRenewal: command is RegisterCommand.RenewSession, ct)
@@ -27,7 +33,10 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
     public async Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct)
     {
         var call = new Proto.Call { Query = UnsafeByteOperations.UnsafeWrap(query.Encode().Bytes), IsLocal = consistency == Consistency.Local };
-        return RegisterReply.FromProto(await client.ReadAsync(call, ct).ConfigureAwait(false));
+        var reply = await client.ReadAsync(call, ct).ConfigureAwait(false);
+        if (query is RegisterQuery.Get && !call.IsLocal)
+            canKeepLifetimes = reply.CanKeepLifetimes;
+        return RegisterReply.FromProto(reply);
     }
 
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
@@ -36,6 +45,20 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
             .RunAsync(keyOrPrefix, isPrefix, after, mode, ct);
 
     public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix) => client.SourceOf(keyOrPrefix, isPrefix);
+
+    // A restore can bring back older rules, or older members. They refuse the command, and the next one asks first.
+    private async Task<Value> KeepingAsync(Task<Value> put)
+    {
+        try
+        {
+            return await put.ConfigureAwait(false);
+        }
+        catch
+        {
+            canKeepLifetimes = false;
+            throw;
+        }
+    }
 
     private static Proto.Call CallFor(Proto.WatchNext next) => new() { Watch = next };
 }

@@ -20,6 +20,9 @@ internal static class LogRules
     /// <summary>From this number on, every member takes the position of a watch over HTTP.</summary>
     public const ulong Positions = 13;
 
+    /// <summary>From this number on, a put may keep the deadline and the session of its register.</summary>
+    public const ulong KeptLifetimes = 13;
+
     /// <summary>The highest number that this release supports.</summary>
     public const ulong Newest = 13;
 }

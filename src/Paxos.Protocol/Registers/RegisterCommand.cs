@@ -13,7 +13,14 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     /// <param name="TtlMs">
     /// The key expires after this many milliseconds of the log's time, never earlier. 1 or more. Null: it does not expire.
     /// </param>
-    public sealed record Put(string Key, Value Value, ulong? Condition = null, ulong? TtlMs = null) : RegisterCommand(Key, Condition);
+    public sealed record Put(string Key, Value Value, ulong? Condition = null, ulong? TtlMs = null) : RegisterCommand(Key, Condition)
+    {
+        /// <summary>
+        /// The key keeps its deadline unless the put has a time to live, and its session unless the put has one. It needs
+        /// <see cref="LogRules.KeptLifetimes"/>, and is no step of a transaction.
+        /// </summary>
+        public bool KeepsLifetime { get; init; }
+    }
 
     public sealed record Delete(string Key, ulong? Condition = null) : RegisterCommand(Key, Condition);
 

@@ -21,6 +21,7 @@ internal static class RegisterCommandFormat
         OpenSession = 9,
         RenewSession = 10,
         CloseSession = 11,
+        KeepingPut = 12,
     }
 
     public static Value Encode(RegisterCommand command)
@@ -80,7 +81,7 @@ internal static class RegisterCommandFormat
 
     private static Tag TagOf(RegisterCommand command) => command switch
     {
-        RegisterCommand.Put => Tag.Put,
+        RegisterCommand.Put put => put.KeepsLifetime ? Tag.KeepingPut : Tag.Put,
         RegisterCommand.Delete => Tag.Delete,
         RegisterCommand.Get => Tag.Get,
         RegisterCommand.Transaction => Tag.Transaction,
@@ -119,11 +120,15 @@ internal static class RegisterCommandFormat
             (versions, tag) = (VersionSet.Read(ref reader), (Tag)reader.Number());
         RegisterCommand command = tag switch
         {
-            Tag.Put => new RegisterCommand.Put(
+            Tag.KeepingPut when isStep => throw new FormatException("no such step"),
+            Tag.Put or Tag.KeepingPut => new RegisterCommand.Put(
                 RegisterFormat.Text(ref reader),
                 Condition: RegisterFormat.Number(ref reader),
                 TtlMs: RegisterFormat.Number(ref reader),
-                Value: RegisterFormat.Value(whole, ref reader)),
+                Value: RegisterFormat.Value(whole, ref reader))
+            {
+                KeepsLifetime = tag == Tag.KeepingPut,
+            },
             Tag.Delete => new RegisterCommand.Delete(RegisterFormat.Text(ref reader), RegisterFormat.Number(ref reader)),
             Tag.Get when isStep => new RegisterCommand.Get(RegisterFormat.Text(ref reader)),
             _ when isStep => throw new FormatException("no such step"),

@@ -46,6 +46,8 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
             (slot, slotReadBytes) = (context.Slot, 0);
         state.Sessions.Sweep();
         var decoded = RegisterCommand.Decode(command);
+        if (decoded is RegisterCommand.Put { KeepsLifetime: true } && !context.Rules.PutsKeepLifetimes)
+            throw new FormatException("no such command");
         output.Result(state.Refuse(decoded, decoded.User)?.Encode() ?? decoded switch
         {
             RegisterCommand.Transaction transaction => Transact(transaction, context.TimeMs, output),
@@ -173,7 +175,11 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
             state.SetFence(key, step.Fence);
         if (step is RegisterCommand.Put put)
         {
-            var register = new StoredRegister(key, put.Value.Bytes.Span, Revision, DueAt(timeMs, put.TtlMs), scratch, put.Session);
+            var kept = put.KeepsLifetime ? place.Found : null;
+            var dueMs = put.TtlMs is null && kept is { } old ? old.DueMs : DueAt(timeMs, put.TtlMs);
+            // A kept session needs no permission, because the put neither adds a key to it nor extends it.
+            var session = put.Session == 0 ? kept?.Session ?? 0 : put.Session;
+            var register = new StoredRegister(key, put.Value.Bytes.Span, Revision, dueMs, scratch, session);
             state.Put(place, register);
             if (onSessionKey is not null && state.Sessions.Find(put.Session) is { User: not "" and var owner })
                 onSessionKey(new SessionKey(owner, put.Key, IsByAdmin: user is ""));

@@ -34,20 +34,22 @@ public record Put<T>(string Key, T Value, object? Request = null) : GatewayCall(
 
     internal override IEnumerable<ulong> FencingTokens => Options.FencingToken is { } token ? [token] : [];
 
-    private protected virtual Condition Condition => Options.Condition;
+    private protected virtual RegisterOptions PutOptions => Options;
 
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options)
     {
         var bytes = Codecs.ForRegister(Codec).Encode(Value);
-        var written = await RegistersOf(paxos, options).PutAsync(Key, bytes, Options with { Condition = Condition }).ConfigureAwait(false);
+        var written = await RegistersOf(paxos, options).PutAsync(Key, bytes, PutOptions).ConfigureAwait(false);
         return written.Happened ? new PutSuccess(Key, written.Version) : new VersionMismatch(Key, written.Version);
     }
 }
 
-/// <summary>Writes a register if it has this version. 0: it must be absent.</summary>
+/// <summary>
+/// Writes a register if it has this version. 0: it must be absent. The key keeps its deadline and session, unless the options give others.
+/// </summary>
 public sealed record CompareAndSet<T>(string Key, ulong Version, T Value, object? Request = null) : Put<T>(Key, Value, Request)
 {
-    private protected override Condition Condition => new(Version);
+    private protected override RegisterOptions PutOptions => Options.Replacing(Version);
 }
 
 /// <summary>Deletes a register. The reply is <see cref="DeleteSuccess"/>, <see cref="NotFound"/> or <see cref="VersionMismatch"/>.</summary>

@@ -45,8 +45,8 @@ public interface IRegister<T>
     Task<Versioned<T>> WriteAsync(T value, CancellationToken ct = default);
 
     /// <summary>
-    /// Writes like <see cref="WriteAsync"/>, but only if the register has this version (compare-and-set). To retry until that succeeds, use
-    /// <see cref="RegisterUpdates.UpdateAsync"/>.
+    /// Replaces the whole value, but only if the register has this version (compare-and-set). The key keeps its deadline and its session.
+    /// To retry until that succeeds, use <see cref="RegisterUpdates.UpdateAsync"/>.
     /// </summary>
     /// <param name="version">The version that the register must have. 0: the register must be absent.</param>
     /// <returns>Null: the register had another version, and was not changed.</returns>

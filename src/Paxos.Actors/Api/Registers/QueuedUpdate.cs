@@ -59,7 +59,7 @@ internal sealed class QueuedUpdate<T>(
     {
         var value = update(old is null ? default : register.DecodeForUpdate(old));
         // A copy, because a codec may return memory of the value, which the caller gets and may change.
-        var bytes = register.Encode(value).ToArray();
+        var bytes = register.EncodeUpdate(old, value).ToArray();
         var (expected, sentAt) = (old?.Version ?? 0, pace.Time.GetTimestamp());
         // The store refuses a larger value before it sends anything.
         hasSent = bytes.Length <= IRegisterStore.MaxValueBytes;
@@ -78,8 +78,7 @@ internal sealed class QueuedUpdate<T>(
     {
         try
         {
-            return await register.Store.PutAsync(register.Key, bytes, options with { Condition = new Condition(expected) }, ct)
-                .ConfigureAwait(false);
+            return await register.Store.PutAsync(register.Key, bytes, options.Replacing(expected), ct).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or OutcomeUnknownException)
         {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Paxos.Actors.Registers.Json;
 
 namespace Paxos.Actors.Registers;
 
@@ -18,15 +19,22 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? c
 
     public async Task<Versioned<T>?> TryReplaceAsync(ulong version, T value, CancellationToken ct = default)
     {
-        var written = await store.WriteAsync(key, Encode(value), new Condition(version), ct: ct).ConfigureAwait(false);
+        var written = await store.PutAsync(key, Encode(value), default(RegisterOptions).Replacing(version), ct).ConfigureAwait(false);
         return written.Happened ? new Versioned<T>(value, written.Version) : null;
     }
 
     public async Task<bool> DeleteAsync(ulong? version = null, CancellationToken ct = default) =>
         (await store.DeleteAsync(key, new Condition(version), ct: ct).ConfigureAwait(false)).Happened;
 
-    public async Task<Versioned<T>?> PutAsync(T value, RegisterOptions options, CancellationToken ct = default) =>
-        await store.PutAsync(key, Encode(value), options, ct).ConfigureAwait(false) is { Happened: true } written ? new(value, written.Version) : null;
+    public async Task<Versioned<T>?> PutAsync(T value, RegisterOptions options, CancellationToken ct = default)
+    {
+        var old = options is { IsUpdate: true, Condition.Version: > 0 } && decoder.Codec is JsonCodec<T>
+            ? await store.ReadAsync(key, ct: ct).ConfigureAwait(false)
+            : null;
+        var bytes = EncodeUpdate(old?.Version == options.Condition.Version ? old : null, value);
+        var written = await store.PutAsync(key, bytes, options with { IsUpdate = false }, ct).ConfigureAwait(false);
+        return written.Happened ? new Versioned<T>(value, written.Version) : null;
+    }
 
     public async Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct = default) =>
         (await store.RemoveAsync(key, options, ct).ConfigureAwait(false)).Happened;
@@ -55,5 +63,9 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? c
 
     public T DecodeForUpdate(RegisterItem item) => decoder.Decode(key, item.Version, item.Value).Value;
 
-    public ReadOnlyMemory<byte> Encode(T value) => decoder.Codec.Encode(value);
+    /// <summary>Returns the bytes of a value that an update has computed from the old one, with the stored JSON that it has kept.</summary>
+    public ReadOnlyMemory<byte> EncodeUpdate(RegisterItem? old, T value) =>
+        old is not null && decoder.Codec is JsonCodec<T> json ? JsonUpdate.Apply(json, old, Encode(value)) : Encode(value);
+
+    private ReadOnlyMemory<byte> Encode(T value) => decoder.Codec.Encode(value);
 }

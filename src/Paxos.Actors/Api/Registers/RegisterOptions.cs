@@ -4,7 +4,10 @@ using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Registers;
 
-/// <summary>The options of one put or delete. A put replaces the key's earlier time to live and session, also if it has none.</summary>
+/// <summary>
+/// The options of one put or delete. A put replaces the key's earlier time to live and session, also if it has none. An update or a
+/// compare-and-set replaces only what these options give.
+/// </summary>
 public readonly record struct RegisterOptions
 {
     public Condition Condition { get; init; }
@@ -27,11 +30,26 @@ public readonly record struct RegisterOptions
     /// </summary>
     public ulong? FencingToken { get; init; }
 
-    internal RegisterCommand ToPut(string key, ReadOnlyMemory<byte> value)
+    /// <summary>The key keeps its deadline and its session, unless these options give others. The condition is one version.</summary>
+    internal bool KeepsLifetime { get; private init; }
+
+    /// <summary>The value comes from an update, and has passed an app's own <see cref="IRegister{T}"/> without the stored bytes.</summary>
+    internal bool IsUpdate { get; init; }
+
+    /// <summary>Returns these options for a compare-and-set. 0: the key must be absent.</summary>
+    internal RegisterOptions Replacing(ulong version) =>
+        this with { Condition = new Condition(version), KeepsLifetime = version != 0 && (Ttl is null || Session is null) };
+
+    /// <summary>Returns the options of a plain put that sets again what a read has found, unless these options give others.</summary>
+    internal RegisterOptions PassingOn(TimeSpan? ttl, ulong? session) =>
+        this with { Ttl = Ttl ?? ttl, Session = Session ?? session, KeepsLifetime = false };
+
+    internal RegisterCommand.Put ToPut(string key, ReadOnlyMemory<byte> value, bool keeps = false)
     {
         var ttlMs = Ttl is { } time ? (time < TimeSpan.FromMilliseconds(1) ? 0 : (ulong)Math.Ceiling(time.TotalMilliseconds)) : (ulong?)null;
         return new RegisterCommand.Put(key, new Value(value), Condition.Version, ttlMs)
         {
+            KeepsLifetime = keeps,
             Versions = Condition.Versions,
             Session = NotZero(Session, "session"),
             Fence = NotZero(FencingToken, "fencing token"),

@@ -9,9 +9,10 @@ public static class RegisterUpdates
     /// Reads the register, computes a new value, and writes it if nobody else has written meanwhile. Otherwise it begins again. The updates
     /// of one key in one process take turns, so they do not use up each other's attempts.
     /// </summary>
-    /// <remarks>A stored JSON property that the type lacks is dropped. One warning is logged for each type.</remarks>
+    /// <remarks>It keeps the stored JSON properties that the type lacks, and the key's deadline and session.</remarks>
     /// <param name="update">Gets the default of the type if the register is absent. It may run several times, so it must have no effects.</param>
-    /// <param name="options">A time to live, a session or a fencing token for the write.</param>
+    /// <param name="options">A fencing token, or another time to live or session.</param>
+    /// <exception cref="ArgumentException">Nothing was written, because a stored property that the type lacks could be lost.</exception>
     /// <exception cref="NotAppliedException">With <see cref="NotAppliedReason.Contended"/>: all attempts have lost to other writers.</exception>
     /// <exception cref="OutcomeUnknownException">The last write may have been applied. It is not repeated.</exception>
     public static async Task<Versioned<T>> UpdateAsync<T>(
@@ -39,7 +40,7 @@ public static class RegisterUpdates
                     await Task.Delay(UpdatePace.Backoff(Platform.Real, losses), Platform.Real.Time, ct).ConfigureAwait(false);
                 var old = await register.ReadAsync(ct).ConfigureAwait(false);
                 var value = update(old is null ? default : old.Value);
-                var ifUnchanged = options with { Condition = new Condition(old?.Version ?? 0) };
+                var ifUnchanged = options.Replacing(old?.Version ?? 0) with { IsUpdate = true };
                 if (await register.PutAsync(value, ifUnchanged, ct).ConfigureAwait(false) is { } written)
                     return written;
             }

@@ -14,7 +14,14 @@ internal sealed class RegisterClient(NodeClient node)
             async (response, token) => response.StatusCode switch
             {
                 HttpStatusCode.OK when VersionOf(response) is { } version =>
-                    new Answer.Found(version, await response.Content.ReadAsByteArrayAsync(token), SessionOf(response)),
+                    new Answer.Found(
+                        version, await response.Content.ReadAsByteArrayAsync(token), NumberOf(response, RegisterRoutes.SessionHeader))
+                    {
+                        Ttl = NumberOf(response, RegisterRoutes.TtlHeader) is { } seconds
+                            ? TimeSpan.FromSeconds((long)Math.Min(seconds, long.MaxValue / TimeSpan.TicksPerSecond))
+                            : null,
+                        CanKeepLifetime = response.Headers.Contains(RegisterRoutes.KeepHeader),
+                    },
                 HttpStatusCode.NotFound => await AbsentAsync(response, token),
                 _ => null,
             },
@@ -25,7 +32,7 @@ internal sealed class RegisterClient(NodeClient node)
     public Task<Answer> WriteAsync(Uri endpoint, string key, byte[] value, RegisterOptions options, CancellationToken ct) =>
         NeedsTransaction(options) ? TransactAsync(endpoint, key, value, options, ct) : node.SendAsync(
             () => Conditional(
-                new HttpRequestMessage(HttpMethod.Put, endpoint.At(PathOf(key) + (TtlOf(options) is { } ttl ? $"?ttl={ttl}" : "")))
+                new HttpRequestMessage(HttpMethod.Put, endpoint.At(PathOf(key) + QueryOf(options).ToUriComponent()))
                 {
                     Content = new ByteArrayContent(value),
                 },
@@ -77,13 +84,22 @@ internal sealed class RegisterClient(NodeClient node)
 
     private static string Query(Consistency consistency, char begin) => consistency == Consistency.Local ? $"{begin}consistency=local" : "";
 
-    private static ulong? SessionOf(HttpResponseMessage response) =>
-        response.Headers.TryGetValues(RegisterRoutes.SessionHeader, out var given) && ulong.TryParse(given.First(), out var id) ? id : null;
+    private static ulong? NumberOf(HttpResponseMessage response, string header) =>
+        response.Headers.TryGetValues(header, out var given) && ulong.TryParse(given.First(), out var number) ? number : null;
+
+    private static QueryString QueryOf(RegisterOptions options) => QueryString.Create(new Dictionary<string, string?>
+    {
+        ["ttl"] = TtlOf(options),
+        ["session"] = options.Session?.ToString(CultureInfo.InvariantCulture),
+        ["fence"] = options.FencingToken?.ToString(CultureInfo.InvariantCulture),
+        [RegisterRoutes.Keep] = options.KeepsLifetime ? "true" : null,
+    }.Where(parameter => parameter.Value is not null));
 
     private static string? TtlOf(RegisterOptions options) => ((decimal?)options.Ttl?.Ticks / TimeSpan.TicksPerSecond)?.ToString(CultureInfo.InvariantCulture);
 
     // A node that is too old must refuse the write. It would ignore these as parameters, but it refuses a transaction.
-    private static bool NeedsTransaction(RegisterOptions options) => options is not { Session: null, FencingToken: null };
+    private static bool NeedsTransaction(RegisterOptions options) =>
+        !options.KeepsLifetime && options is not { Session: null, FencingToken: null };
 
     /// <param name="value">Null: the register is deleted.</param>
     private async Task<Answer> TransactAsync(Uri endpoint, string key, byte[]? value, RegisterOptions options, CancellationToken ct)

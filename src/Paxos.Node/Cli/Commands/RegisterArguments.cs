@@ -17,7 +17,7 @@ internal static class RegisterArguments
     public static Option<bool> Raw() => new("--raw") { Description = "Print the exact bytes of the value, without a line break" };
 
     public static DurationOption Ttl() =>
-        new("--ttl", "Delete the register after this time, like 10s or 5m [default: never]", TimeSpan.FromTicks(1), TimeSpan.MaxValue);
+        new("--ttl", "Delete the register after this time, like 10s or 5m", TimeSpan.FromTicks(1), TimeSpan.MaxValue);
 
     public static Argument<string> Value() => new("VALUE") { Description = "Value to write (up to 1048576 bytes). Use - to read it from standard input" };
 

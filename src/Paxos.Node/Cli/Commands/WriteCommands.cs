@@ -37,12 +37,13 @@ internal static class WriteCommands
         var put = new PutOptions();
         return ClientCommand.Create(
             "cas",
-            "Write a register only if it has the expected version, and print the new one",
+            "Write a register only if it has the expected version, and print the new one. It keeps its time to live and session",
             [key, version, value, .. put.All],
             (parsed, run, ct) =>
             {
-                var condition = new Condition(RegisterArguments.Version("EXPECTED-VERSION", parsed.GetRequiredValue(version)));
-                return WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), put.Read(parsed, condition), ct);
+                var expected = RegisterArguments.Version("EXPECTED-VERSION", parsed.GetRequiredValue(version));
+                var options = put.Read(parsed, Condition.None).Replacing(expected);
+                return WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), options, ct);
             });
     }
 
@@ -89,8 +90,23 @@ internal static class WriteCommands
     private static async Task<int> WriteAsync(ClientRun run, string key, string text, RegisterOptions options, CancellationToken ct)
     {
         ArgumentText.Name("KEY", key);
+        var mustAsk = options.KeepsLifetime;
         var value = await RegisterArguments.ReadValueAsync(run.Terminal, text, ct);
-        return await SendAsync(run, key, (client, endpoint, token) => client.WriteAsync(endpoint, key, value, options, token), ct);
+        return await SendAsync(run, key, WriteAtAsync, ct);
+
+        // A node of release 0.4.0 would ignore the order to keep the lifetime. Only one node is asked, so all get the same write.
+        async Task<Answer> WriteAtAsync(RegisterClient client, Uri endpoint, CancellationToken token)
+        {
+            if (mustAsk)
+            {
+                var read = await client.ReadAsync(endpoint, key, Consistency.Linearizable, token);
+                if (read is not (Answer.Found or Answer.Absent))
+                    return read;
+                var found = read as Answer.Found;
+                (mustAsk, options) = (false, found is { CanKeepLifetime: true } ? options : options.PassingOn(found?.Ttl, found?.Session));
+            }
+            return await client.WriteAsync(endpoint, key, value, options, token);
+        }
     }
 
     private static async Task<int> SendAsync(ClientRun run, string key, Func<RegisterClient, Uri, CancellationToken, Task<Answer>> send, CancellationToken ct)

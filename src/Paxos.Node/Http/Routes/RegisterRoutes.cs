@@ -11,6 +11,8 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
     public const string Prefix = RequestTarget.Registers;
     public const string TtlHeader = "Paxos-TTL";
     public const string SessionHeader = "Paxos-Session";
+    public const string KeepHeader = "Paxos-Can-Keep-Lifetime";
+    public const string Keep = "keep-lifetime";
 
     private static readonly string[] Conditions = [HeaderNames.IfMatch, HeaderNames.IfNoneMatch];
     private static readonly string[] Consistencies = ["linearizable", "local"];
@@ -24,7 +26,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
             new MultiKeyRoutes(replicated).Map(app, all);
         Resource.Map(app, Prefix, Rule.Key, hasName: true)
             .GetAndHead(ReadAsync, new(["consistency", "watch"], [.. Conditions, RegisterWatch.LastEventId]))
-            .Put(WriteAsync, new(["ttl", "session", "fence"], [.. Conditions, .. RepeatHeaders.WithKey]))
+            .Put(WriteAsync, new(["ttl", "session", "fence", Keep], [.. Conditions, .. RepeatHeaders.WithKey]))
             .Delete(DeleteAsync, new(["fence"], [.. Conditions, .. RepeatHeaders.WithKey]));
     }
 
@@ -60,6 +62,8 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
             context.Response.Headers[TtlHeader] = ttl.ToString(CultureInfo.InvariantCulture);
         if (item.Session is { } session)
             context.Response.Headers[SessionHeader] = session.ToString(CultureInfo.InvariantCulture);
+        if (item is not { Ttl: null, Session: null } && registers is ReplicatedRegisters { Calls.CanKeepLifetimes: true })
+            context.Response.Headers[KeepHeader] = "true";
         if (conditions.IsKnown(item.Version))
         {
             context.Response.StatusCode = StatusCodes.Status304NotModified;
@@ -79,6 +83,13 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
             Ttl = RegisterInputs.Ttl(RequestTarget.Parameter(context, "ttl")),
             Session = RegisterInputs.Number(context, "session"),
         };
+        if (RequestTarget.Parameter(context, Keep) is { } keep
+            && (QueryValues.Boolean(keep) ?? throw new ArgumentException($"{Keep}: '{keep}' is neither true nor false.")))
+        {
+            if (options.Condition is not { Versions: null, Version: { } version })
+                return Problem.BadRequest($"{Keep} needs the header If-Match with one version.");
+            options = options.Replacing(version);
+        }
         if (await RequestBody.ReadAsync(context, IRegisterStore.MaxValueBytes) is not { } value)
             return Problem.TooLarge("register", IRegisterStore.MaxValueBytes);
         var store = registers is ReplicatedRegisters replicated

@@ -61,6 +61,9 @@ internal readonly record struct EntryRules(ulong Number)
     /// <summary>Replicas apply one copy of a command with an <see cref="Origin"/>, and snapshots record the results.</summary>
     public bool AppsNumberWrites => Number >= 11;
 
+    /// <summary>A put can keep the deadline and the session of its register. Releases without these rules cannot decode it.</summary>
+    public bool PutsKeepLifetimes => Number >= LogRules.KeptLifetimes;
+
     /// <summary>A snapshot may carry the <see cref="WatchHistory"/>. Releases without these rules could not read it.</summary>
     public bool SnapshotsCarryHistory => Number >= 13;
 }

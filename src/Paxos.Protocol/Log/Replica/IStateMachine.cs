@@ -12,6 +12,9 @@ public readonly record struct Context(ulong Slot, ulong Index, ulong TimeMs, ulo
 {
     /// <summary>See <see cref="BatchLimits.StateBytes"/>.</summary>
     internal long LimitBytes { get; init; }
+
+    /// <summary>The rules of the command's entry.</summary>
+    internal EntryRules Rules { get; init; }
 }
 
 internal interface IOutput

@@ -443,7 +443,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     }
 
     private Context NextContext(ulong wallMs, ulong session, ulong sequence) =>
-        new(AppliedSlot, ++Index, TimeMs, wallMs, session, sequence) { LimitBytes = limitBytes };
+        new(AppliedSlot, ++Index, TimeMs, wallMs, session, sequence) { LimitBytes = limitBytes, Rules = rules };
 
     private Result Call(Value payload, in Context context, Effects effects)
     {

@@ -37,13 +37,14 @@ internal sealed class KeySetHistory(ulong timeoutMs, bool isExact, Action<string
         .FirstOrDefault(problem => problem is not null);
 
     /// <param name="era">Changes when a restored cluster may have lost writes.</param>
-    public KeySetOperation Begin(Random random, long nowUs, int era = 0)
+    /// <param name="canKeep">True if the log takes a put that keeps the session of its key.</param>
+    public KeySetOperation Begin(Random random, long nowUs, int era = 0, bool canKeep = false)
     {
         // Half of the timeout allows for fast clocks.
         var untilUs = nowUs + ((long)timeoutMs * 500);
         if (sets is [.., var set] && era == lastEra && set.Count < MaxOperations && set.Count(each => each.ReturnedUs is null) < MaxUnanswered)
         {
-            set.Add(new KeySetOperation(Draw(random), nowUs) { KeepsUntilUs = untilUs });
+            set.Add(new KeySetOperation(Draw(random, canKeep), nowUs) { KeepsUntilUs = untilUs });
             return set[^1];
         }
         var session = (ulong)sets.Count + 1;
@@ -101,7 +102,7 @@ internal sealed class KeySetHistory(ulong timeoutMs, bool isExact, Action<string
 
     private List<KeySetOperation> SetOf(KeySetOperation operation) => sets.FindLast(set => set.Contains(operation))!;
 
-    private RegisterCommand Draw(Random random)
+    private RegisterCommand Draw(Random random, bool canKeep)
     {
         var (session, prefix) = ((ulong)sets.Count, PrefixOf(sets.Count));
         return random.Next(20) switch
@@ -110,7 +111,8 @@ internal sealed class KeySetHistory(ulong timeoutMs, bool isExact, Action<string
             1 => new RegisterCommand.RenewSession { Session = session },
             2 or 3 => new RegisterCommand.DeletePrefix(prefix),
             4 => new RegisterCommand.ForgetFences(prefix),
-            < 9 when Step(Keys(1).Single()) is not RegisterCommand.Get and var single => single,
+            < 9 when Step(Keys(1).Single()) is not RegisterCommand.Get and var single =>
+                single is RegisterCommand.Put put && canKeep && lastValue % 2 == 0 ? put with { KeepsLifetime = true } : single,
             _ => new RegisterCommand.Transaction(
                 new([.. Keys(random.Next(2)).Select(Comparison)]), new([.. Keys(random.Next(2, 4)).Select(Step)]), new([.. Keys(random.Next(4)).Select(Step)])),
         };

@@ -91,8 +91,9 @@ internal readonly record struct KeySetModel(EquatableArray<KeySetModel.Cell> Cel
             if (step.Session != 0 && !IsOpen)
                 return (this, nameof(RefusalKind.SessionEnded));
             found.Add((old.Value is not null, step is RegisterCommand.Get ? old.Value : null));
+            var isOwned = step.Session != 0 || (old.IsOwned && step is RegisterCommand.Put { KeepsLifetime: true });
             if (step is not RegisterCommand.Get)
-                cells[IndexOf(step.Key)] = new Cell((step as RegisterCommand.Put)?.Value.ToString(), step.Session != 0, Math.Max(old.Fence, step.Fence));
+                cells[IndexOf(step.Key)] = new Cell((step as RegisterCommand.Put)?.Value.ToString(), isOwned, Math.Max(old.Fence, step.Fence));
         }
         return (this with { Cells = new([.. cells]) }, Words(holds, found));
     }

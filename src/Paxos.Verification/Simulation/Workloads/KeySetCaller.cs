@@ -17,7 +17,8 @@ internal sealed class KeySetCaller(LogSimulation world)
             Begin();
             return;
         }
-        var operation = world.KeySets.Begin(world.Random, world.Schedule.NowUs);
+        var canKeep = up.Exists(node => node.Replica?.Rules >= Protocol.Log.LogRules.KeptLifetimes);
+        var operation = world.KeySets.Begin(world.Random, world.Schedule.NowUs, canKeep: canKeep);
         up[world.Random.Next(up.Count)].Front!.Submit(operation.Command.Encode(), null, (outcome, result) =>
         {
             if (outcome == Outcome.Done)

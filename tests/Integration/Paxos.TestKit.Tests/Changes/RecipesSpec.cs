@@ -20,7 +20,6 @@ public sealed class RecipesSpec
     [Theory]
     [InlineData("Stock.cs")]
     [InlineData("RolloutSpec.cs")]
-    [InlineData("Customer.cs")]
     public void The_page_shows_the_code_as_it_stands(string file) => Assert.Contains(
         $"```csharp\n{File.ReadAllText(Path.Combine(Repository.Root, "tests", "Integration", "Paxos.TestKit.Tests", "Changes", file))}```",
         File.ReadAllText(Path.Combine(Repository.Root, "docs", "guide", "changes.md")),
@@ -56,8 +55,8 @@ public sealed class RecipesSpec
     });
 
     [Fact]
-    public Task Extension_data_keeps_what_a_release_does_not_know() => ChangeAsync(
-        register => register.As<Customer>().UpdateAsync(old => old! with { Name = "Bea" }), """{"Name":"Bea","Phone":"123"}""");
+    public Task An_update_keeps_what_a_release_does_not_know() => ChangeAsync(
+        register => register.As<Forgetful>().UpdateAsync(old => old! with { Name = "Bea" }), """{"Name":"Bea","Phone":"123"}""");
 
     [Fact]
     public Task A_new_property_has_its_default_in_older_values() => ChangeAsync(
@@ -74,12 +73,8 @@ public sealed class RecipesSpec
         """{"Name":"Ann","Phone":"123","Phones":["123"]}""");
 
     [Fact]
-    public Task A_property_is_removed_on_purpose_without_a_warning() => ChangeAsync(
+    public Task A_property_is_removed_on_purpose() => ChangeAsync(
         register => register.As<WithoutPhone>().UpdateAsync(old => old!), """{"Name":"Ann"}""");
-
-    [Fact]
-    public Task A_property_that_is_dropped_by_mistake_gives_a_warning() => ChangeAsync(
-        register => register.As<Forgetful>().UpdateAsync(old => old!), """{"Name":"Ann"}""", warnings: 1);
 
     [Fact]
     public Task A_strict_type_refuses_the_update() => ChangeAsync(
@@ -93,7 +88,7 @@ public sealed class RecipesSpec
             options.Setup = PaxosSetup.Empty.WithMachine("stock", create);
         }));
 
-    private static Task ChangeAsync(Func<AnyRegister, Task> change, string expected, int warnings = 0) => VirtualTime.RunAsync(async () =>
+    private static Task ChangeAsync(Func<AnyRegister, Task> change, string expected) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
         await cluster["a"].Registers.WriteAsync("ann", Encoding.UTF8.GetBytes(Stored));
@@ -101,7 +96,6 @@ public sealed class RecipesSpec
         await change(new AnyRegister(cluster["a"]));
 
         Assert.Equal(expected, Encoding.UTF8.GetString((await cluster["a"].Registers.ReadAsync("ann"))!.Value.Span));
-        Assert.Equal(warnings, cluster.LogOf("a").Count(entry => $"{entry.Message}".Contains("has dropped", StringComparison.Ordinal)));
     });
 
     private sealed record AnyRegister(IPaxos Paxos)

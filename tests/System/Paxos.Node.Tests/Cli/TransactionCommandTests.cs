@@ -38,6 +38,22 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
     public async Task An_invalid_transaction_names_the_cause(string json, string cause) => Assert.Contains(cause, await RunAsync(2, "txn -", json));
 
     [Fact]
+    public async Task Cas_keeps_the_deadline_and_the_session_and_set_replaces_them()
+    {
+        var session = await RunAsync(0, "session open --timeout 1h");
+        var version = await RunAsync(0, $"set kept 1 --session {session} --ttl 1h");
+
+        version = await RunAsync(0, $"cas kept {version} 2 --fence 3");
+        var kept = (await node.Paxos.Registers.ReadAsync("kept"))!;
+        await RunAsync(0, $"set kept 3 --if-version {version}");
+
+        Assert.Equal((true, session), (kept.Ttl is not null, $"{kept.Session}"));
+        Assert.True(await node.Paxos.Registers.ReadAsync("kept") is { Ttl: null, Session: null });
+        await RunAsync(0, $"session close {session}");
+        await RunAsync(0, "delete kept");
+    }
+
+    [Fact]
     public async Task Sessions_fences_and_prefixes_work_from_a_shell()
     {
         var session = await RunAsync(0, "session open --timeout 1h");

@@ -71,6 +71,8 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
     private static readonly Form[] FormsOfRealNode =
     [
         new("PUT /v1/registers/{key}", "session", "PUT /v1/registers/owned?@", "session=7", "Session=7+", "sesion=7"),
+        new("PUT /v1/registers/{key}", "keep-lifetime", "PUT /v1/registers/absent?@ If-Match: \"1\"",
+            "keep-lifetime=true", "keepLifetime", "keep-liftime=true"),
         new("PUT /v1/registers/{key}", "fence", "PUT /v1/registers/fenced?@", "fence=1", "FENCE=1", "fense=1"),
         new("DELETE /v1/registers/{key}", "fence", "DELETE /v1/registers/fenced?@", "fence=1", "Fence=+1", "fenc=1"),
         new("GET /v1/decisions/{name}", "wait", "GET /v1/decisions/absent?@", "wait=0.01", "Wait=10ms", "wiat=1"),

@@ -374,6 +374,20 @@ public sealed class RegisterStoreTests
             Assert.Equal(change, RegisterChange.Decode(change.Encode()));
     }
 
+    [Fact]
+    public void A_put_keeps_the_exact_deadline_only_in_an_entry_of_rules_13()
+    {
+        var version = Put("k", "old", ttlMs: 500).Version;
+        var put = new RegisterCommand.Put("k", Value.FromUtf8("new"), version) { KeepsLifetime = true };
+        var context = new Context(1, ++index, TimeMs: 300, 0, 0, 0);
+
+        Assert.Throws<FormatException>(() => store.Apply(context with { Rules = new(12) }, put.Encode(), output));
+        store.Apply(context with { Rules = new(13) }, put.Encode(), output);
+
+        Assert.Equal((true, 500UL), (RegisterResult.Decode(output.Last).Happened, store.DueMs));
+        Assert.Equal(put, RegisterCommand.Decode(put.Encode()));
+    }
+
     private RegisterResult Put(string key, string value, ulong? condition = null, ulong? ttlMs = null) =>
         Apply(new RegisterCommand.Put(key, Value.FromUtf8(value), condition, ttlMs));
 

@@ -1,0 +1,291 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+
+namespace Paxos.Actors.Registers.Json;
+
+/// <summary>
+/// A three-way merge of JSON. "Stored" is the register's text, "before" is what the type writes for that text, and "after" is what it
+/// writes for the new value. A part that is equal before and after keeps its stored text, with its spelling, digits and comments.
+/// </summary>
+/// <param name="text">The memory of all stored elements.</param>
+/// <param name="keepsUnwritten">False: drops what a setter or a converter may read, but does not write, such as a former name.</param>
+internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
+{
+    private readonly ArrayBufferWriter<byte> output = new();
+    private readonly List<string> path = ["$"];
+
+    // An object that is removed in one place and added in another may have moved, and would arrive without its unknown properties.
+    private readonly Dictionary<string, string> removed = [];
+    private readonly List<JsonElement> added = [];
+
+    /// <summary>The path of the first stored property that the type lacks, and that the result has.</summary>
+    public string? Unknown { get; private set; }
+
+    /// <summary>If not null, the result must not be stored. It has the path of a property that the type lacks, and the reason.</summary>
+    public string? Ambiguity { get; private set; }
+
+    public ReadOnlyMemory<byte> Run(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    {
+        output.Write(text.Span[..StartOf(stored)]);
+        Merge(stored, before, after, mapping);
+        output.Write(text.Span[EndOf(stored)..]);
+        if (removed.Count > 0)
+            added.ForEach(FindMoved);
+        return output.WrittenMemory;
+    }
+
+    private static ReadOnlySpan<byte> Raw(JsonElement value) => JsonMarshal.GetRawUtf8Value(value);
+
+    private static bool AreSame(JsonElement one, JsonElement other) => Raw(one).SequenceEqual(Raw(other));
+
+    private static bool IsNested(JsonElement value) => value.ValueKind is JsonValueKind.Object or JsonValueKind.Array;
+
+    // The indentation of a value depends on its depth.
+    private static string Compact(JsonElement value)
+    {
+        if (!Raw(value).Contains((byte)'\n'))
+            return value.GetRawText();
+        var compact = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(compact))
+            value.WriteTo(writer);
+        return Encoding.UTF8.GetString(compact.WrittenSpan);
+    }
+
+    private static OrderedDictionary<string, JsonProperty> PropertiesOf(JsonElement value)
+    {
+        var properties = new OrderedDictionary<string, JsonProperty>();
+        foreach (var property in value.EnumerateObject())
+            properties[property.Name] = property;
+        return properties;
+    }
+
+    private static byte[] Label(JsonProperty property) => [(byte)'"', .. JsonMarshal.GetRawUtf8PropertyName(property), .. "\":"u8];
+
+    // Returns the name under which the type writes a stored property.
+    private static string WrittenName(JsonProperty stored, OrderedDictionary<string, JsonProperty> before, ValueMapping mapping)
+    {
+        var name = stored.Name;
+        if (before.ContainsKey(name))
+            return name;
+        if (!mapping.IsDictionary)
+        {
+            return mapping.Property(name)?.Name
+                ?? before.Keys.FirstOrDefault(other => mapping.IgnoresCase && other.Equals(name, StringComparison.OrdinalIgnoreCase))
+                ?? name;
+        }
+        // A key can have several spellings, such as the number and the name of an enum's member.
+        return mapping.Rewrite([(byte)'{', .. Label(stored), .. Raw(stored.Value), (byte)'}']) is { ValueKind: JsonValueKind.Object } entry
+            ? entry.EnumerateObject().Select(property => property.Name).LastOrDefault(name)
+            : name;
+    }
+
+    private void Merge(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    {
+        if (AreSame(stored, before))
+        {
+            if (!AreSame(before, after))
+                added.Add(after);
+            output.Write(Raw(after));
+        }
+        else if (!IsNested(stored) || stored.ValueKind != before.ValueKind || stored.ValueKind != after.ValueKind
+            || (mapping.Info is null && !keepsUnwritten))
+        {
+            if (AreSame(before, after))
+                output.Write(Raw(stored));
+            else
+                Replace(stored, before, after, mapping);
+        }
+        else if (stored.ValueKind == JsonValueKind.Array)
+        {
+            MergeList(stored, before, after, mapping);
+        }
+        else if (mapping.TypeOf(before) == mapping.TypeOf(after))
+        {
+            MergeObject(stored, before, after, mapping.Derived(before));
+        }
+        else
+        {
+            Doubt(UnknownIn(stored, before, mapping), "in a value whose type the update has changed");
+            Add(after);
+        }
+    }
+
+    private void MergeObject(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    {
+        var (old, next) = (PropertiesOf(before), PropertiesOf(after));
+        var members = stored.EnumerateObject().Select(property => (Property: property, Name: WrittenName(property, old, mapping))).ToList();
+        // The serializer reads the last of several values for one name.
+        var last = new Dictionary<string, int>();
+        for (var index = 0; index < members.Count; index++)
+            last[members[index].Name] = index;
+        var unknown = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+        var parts = new List<Part>();
+        foreach (var (index, (property, name)) in members.Index())
+        {
+            var part = new Part(index, Label(property), $".{property.Name}", property.Value, null, null, mapping.Member(name));
+            var (wasWritten, isWritten) = (old.TryGetValue(name, out var was), next.TryGetValue(name, out var now));
+            if (wasWritten && isWritten && last[name] != index)
+            {
+                if (AreSame(was.Value, now.Value))
+                    parts.Add(part);
+            }
+            else if (isWritten)
+            {
+                if (last[name] == index)
+                    parts.Add(part with { Before = wasWritten ? was.Value : null, After = now.Value });
+            }
+            else if (wasWritten)
+            {
+                OnRemoved(part with { Before = was.Value });
+            }
+            else if (mapping.Property(name) is { } known && (known.Set is not null || known.AssociatedParameter is not null))
+            {
+                if (keepsUnwritten)
+                    parts.Add(part);
+            }
+            else if (!mapping.DropsUnknown)
+            {
+                Unknown ??= PathTo(part.Step);
+                unknown.Add(name);
+                parts.Add(part);
+            }
+        }
+        // The function may have chosen a default on purpose, and another release may have another one, or read a computed property.
+        var getsDefaults = mapping.IsObject && (path.Count == 1 || !AreSame(before, after));
+        foreach (var (name, property) in next.Where(each => !last.ContainsKey(each.Key)))
+        {
+            var hasTwin = unknown.TryGetValue(name, out var twin);
+            if (old.TryGetValue(name, out var was) && AreSame(was.Value, property.Value)
+                && (!getsDefaults || hasTwin || property.Value.ValueKind == JsonValueKind.Null))
+            {
+                continue;
+            }
+            if (hasTwin)
+                Doubt(PathTo($".{twin}"), $"and the update would store it again as {name}");
+            parts.Add(new Part(-1, Label(property), "", default, null, property.Value, default));
+        }
+        Write(stored, [.. members.Select(member => member.Property.Value)], parts);
+    }
+
+    // Items have no names. So an item keeps its stored text only if an equal item is in the new list.
+    private void MergeList(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    {
+        JsonElement[] items = [.. stored.EnumerateArray()], written = [.. before.EnumerateArray()], next = [.. after.EnumerateArray()];
+        var writtenTexts = written.Select(Compact).ToHashSet();
+        var old = items.Select((item, index) => new Part(index, [], $"[{index}]", item, BeforeOf(index), null, mapping.Item)).ToArray();
+        var (sources, doubtful) = ListMatch.Of([.. old.Select(part => Compact(part.Before!.Value))], [.. next.Select(Compact)]);
+        var left = old.Select(part => part.Index).Except(sources).ToHashSet();
+        foreach (var equal in doubtful.Where(equal => equal.Any(index => !AreSame(items[index], items[equal[0]]))))
+            equal.ForEach(index => Doubt(UnknownIn(old[index]), "in one of several list items that the type cannot tell apart"));
+        var hasNewItems = sources.Contains(-1);
+        foreach (var index in left)
+        {
+            if (hasNewItems)
+                Doubt(UnknownIn(old[index]), "in a list item that the update has changed or replaced");
+            else
+                OnRemoved(old[index]);
+        }
+        // A changed item has no unknown properties, but its other values keep their text.
+        var fresh = new Part(-1, [], "", default, null, null, default);
+        var parts = sources.Select((source, index) =>
+            (source >= 0 ? old[source] with { Before = next[index] } : left.Contains(index) ? old[index] : fresh) with
+            {
+                After = next[index],
+            });
+        Write(stored, items, [.. parts]);
+
+        // A set or a constructor may change the order and the number of the items, so each is read by itself.
+        JsonElement BeforeOf(int index) => index < written.Length && AreSame(items[index], written[index]) ? written[index]
+            : mapping.Item.Rewrite(Raw(items[index])) is { } alone && writtenTexts.Contains(Compact(alone)) ? alone
+            : items.Length == written.Length ? written[index] : items[index];
+    }
+
+    /// <param name="values">The stored values in the object or the list.</param>
+    private void Write(JsonElement stored, JsonElement[] values, List<Part> parts)
+    {
+        // The text between the values stays if they keep their places. Otherwise its commas and comments would be misplaced.
+        var keepsLayout = values.Length <= parts.Count && parts.Take(values.Length).Index().All(each => each.Item.Index == each.Index);
+        var position = StartOf(stored) + 1;
+        output.Write(Raw(stored)[..1]);
+        foreach (var (index, part) in parts.Index())
+        {
+            if (keepsLayout && index < values.Length)
+            {
+                output.Write(text.Span[position..StartOf(part.Stored)]);
+                position = EndOf(part.Stored);
+            }
+            else
+            {
+                output.Write(index > 0 ? ","u8 : []);
+                output.Write(part.Label);
+            }
+            path.Add(part.Step);
+            if (part is { Before: { } before, After: { } after })
+                Merge(part.Stored, before, after, part.Mapping);
+            else if (part.After is { } value)
+                Add(value);
+            else
+                output.Write(Raw(part.Stored));
+            path.RemoveAt(path.Count - 1);
+        }
+        output.Write(keepsLayout ? text.Span[position..EndOf(stored)] : Raw(stored)[^1..]);
+    }
+
+    private void Add(JsonElement value)
+    {
+        added.Add(value);
+        output.Write(Raw(value));
+    }
+
+    private void Replace(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    {
+        OnRemoved(new Part(-1, [], "", stored, before, null, mapping));
+        Add(after);
+    }
+
+    private void OnRemoved(Part part)
+    {
+        if (UnknownIn(part) is { } unknown)
+            removed.TryAdd(Compact(part.Before!.Value), unknown);
+    }
+
+    private void FindMoved(JsonElement value)
+    {
+        if (!IsNested(value))
+            return;
+        Doubt(removed.GetValueOrDefault(Compact(value)), "in a value that the update may have moved");
+        var inner = value.ValueKind == JsonValueKind.Array ? value.EnumerateArray() : value.EnumerateObject().Select(each => each.Value);
+        foreach (var each in inner)
+            FindMoved(each);
+    }
+
+    private string? UnknownIn(Part part) => UnknownIn(part.Stored, part.Before!.Value, part.Mapping, part.Step);
+
+    private string? UnknownIn(JsonElement stored, JsonElement before, ValueMapping mapping, string step = "")
+    {
+        if (!IsNested(stored))
+            return null;
+        var unchanged = new JsonMerge(text, keepsUnwritten);
+        unchanged.Merge(stored, before, before, mapping);
+        return unchanged.Unknown is { } inner ? PathTo(step) + inner[1..] : null;
+    }
+
+    private void Doubt(string? unknown, string reason) => Ambiguity ??= unknown is null ? null : $"{unknown} {reason}";
+
+    private string PathTo(string step) => string.Concat(path) + step;
+
+    private int StartOf(JsonElement stored) =>
+        text.Span.Overlaps(Raw(stored), out var offset) ? offset : throw new InvalidOperationException("The value is not in the text.");
+
+    private int EndOf(JsonElement stored) => StartOf(stored) + Raw(stored).Length;
+
+    /// <summary>A property or an item of the result.</summary>
+    /// <param name="Index">Its place among the stored ones, or -1.</param>
+    /// <param name="Label">The name of a property in quotes, and a colon.</param>
+    /// <param name="Step">Its part of a path.</param>
+    /// <param name="After">Null: the stored text stays.</param>
+    private readonly record struct Part(
+        int Index, byte[] Label, string Step, JsonElement Stored, JsonElement? Before, JsonElement? After, ValueMapping Mapping);
+}
