@@ -35,8 +35,6 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         var log = Logging.GetLogger(system, typeof(PaxosClient));
         warnings = new ValueWarnings(
             log, new UnreadableValues(UnreadableValues.ErrorsTo(log), Calls.Sessions.Platform.Time, ownCopy: null, Calls.Sessions.Stopped));
-        foreach (var machine in setup.Machines)
-            machine.CheckCalls(warnings);
         Registers = new ReplicatedRegisters(new RemoteRegisters(Calls))
         {
             ValueWarnings = warnings,
@@ -92,8 +90,8 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         if (setup.Machines.FirstOrDefault(each => each.Name == name) is not { } known)
         {
             var (commands, results) = (Codecs.For<TCommand>(), Codecs.For<TResult>());
-            warnings.CheckReadable(name, "command", commands);
-            warnings.CheckReadable(name, "result", results);
+            if (DefaultCodecs<TCommand, TResult>.Problem is { } problem)
+                throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(name));
             return new StateMachineClient<TCommand, TResult>(
                 name, machine, warnings.Watch(commands), results, _ => null, warnings.Unreadable);
         }
@@ -105,6 +103,12 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
             ? new(new Decision.Read(name), IsWrite: false, Calls.Sessions.OperationTimeout)
             : new(new Decision.Decide(name, proposed), IsWrite: true, Calls.Sessions.OperationTimeout),
         outcome) ?? outcome;
+
+    // An app may ask for its machine before each call, so the types are checked once.
+    private static class DefaultCodecs<TCommand, TResult>
+    {
+        public static readonly string? Problem = MachineSetup.CallProblem(Codecs.For<TCommand>(), Codecs.For<TResult>());
+    }
 }
 
 /// <summary>Creates the extension once for each actor system.</summary>

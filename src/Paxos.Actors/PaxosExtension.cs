@@ -69,6 +69,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             RemotingCheck.Check(system, Settings);
         var hasTls = new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl");
         usesTls = Tls.Of(system) is { AcceptsBoth: true } ? null : hasTls;
+        var spares = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.CreateSpare());
         var shapes = new RecordedShapes(Settings, setup.Machines, Logger);
         (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
         IsNew = !directory.IsFormed;
@@ -80,7 +81,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         // Every user may read the status, also one without the permission for a key.
         node.Board.Reported.Notices.Derive(NoticeTopic.Values, () =>
             store.ValueWarnings!.Unreadable.Notice(namesKeys: setup.Users is null) is { } text ? [new Notice(text) { Level = null }] : []);
-        machines = setup.Machines.ToDictionary(each => each.Name, each => each.Host(Settings, node.Time, store.ValueWarnings!, shapes));
+        machines = setup.Machines.ToDictionary(
+            each => each.Name, each => each.Host(spares[each.Name], Settings, node.Time, store.ValueWarnings!, shapes));
         shapes.Save();
         var hosted = new Dictionary<string, HostedMachine>(machines);
         if (Settings.KeepsLeases)

@@ -92,7 +92,7 @@ public sealed class PaxosSetup : Setup
     /// <param name="create">Creates a machine in its initial state, at the start and before a snapshot is restored.</param>
     /// <param name="commands">Null: UTF-8 for strings, bytes as they are, and JSON for all other types.</param>
     /// <param name="results">Like <paramref name="commands"/>.</param>
-    /// <exception cref="ArgumentException">The name is invalid or in use, or JSON would lose a part of a result.</exception>
+    /// <exception cref="ArgumentException">The name is invalid or in use, or JSON would lose a part of a command or a result.</exception>
     public PaxosSetup WithMachine<TCommand, TResult>(
         string name, Func<StateMachine<TCommand, TResult>> create, ICodec<TCommand>? commands = null, ICodec<TResult>? results = null)
     {
@@ -104,20 +104,25 @@ public sealed class PaxosSetup : Setup
         // The names are parts of file names.
         if (!OperatingSystem.IsLinux() && Machines.FirstOrDefault(machine => machine.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } twin)
             throw new ArgumentException($"The names '{twin.Name}' and '{name}' differ only in case, which this operating system ignores.", nameof(name));
-        var machine = new MachineSetup<TCommand, TResult>(name, create, commands ?? Codecs.For<TCommand>(), Codecs.ForResults(results, name));
+        (commands, results) = (commands ?? Codecs.For<TCommand>(), Codecs.ForResults(results, name));
+        if ((MachineSetup.CallProblem(commands, results) ?? (results as JsonCodec<TResult>)?.TypeChange) is { } problem)
+            throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(create));
+        var machine = new MachineSetup<TCommand, TResult>(name, create, commands, results);
         return new PaxosSetup(this) { Machines = Machines.Add(machine) };
     }
 
     /// <inheritdoc cref="WithMachine{TCommand,TResult}" path="/*[not(self::exception)]"/>
-    /// <exception cref="ArgumentException">The name is invalid or in use, or JSON would lose a part of the state or a result.</exception>
+    /// <exception cref="ArgumentException">
+    /// The name is invalid or in use, the machine has state outside <c>State</c>, or JSON would lose a part of its data.
+    /// </exception>
     public PaxosSetup WithMachine<TState, TCommand, TResult>(
         string name,
         Func<StateMachine<TState, TCommand, TResult>> create,
         ICodec<TCommand>? commands = null,
         ICodec<TResult>? results = null)
     {
-        // The constructor checks the state.
-        _ = create();
+        if (create().SnapshotProblem(create) is { } problem)
+            throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(create));
         return WithMachine<TCommand, TResult>(name, create, commands, results);
     }
 

@@ -10,9 +10,13 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
 {
     private readonly ICodec<TCommand> commands;
     private readonly ICodec<TResult> results;
+    private readonly List<(string Topic, Value Notification)> notifications = [];
 
     // The output of the current call.
     private IOutput? output;
+
+    // Not null while the current call can be undone. Its notifications wait here until it ends.
+    private List<(string Topic, Value Notification)>? held;
 
     public MachineAdapter(StateMachine<TCommand, TResult> machine, ICodec<TCommand> commands, ICodec<TResult> results)
     {
@@ -20,10 +24,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
         this.results = results;
         Machine = machine;
         NewestVersion = (machine as IVersionedMachine<TCommand>)?.NewestVersion ?? 0;
-        machine.Notified = (topic, notification) => (output
-            ?? throw new InvalidOperationException(
-                "Notify can only be called while the machine applies a command, or handles a session event or the passing of time."))
-            .Notify(topic, new Value(results.Encode(notification)));
+        machine.Notified = Notify;
     }
 
     public StateMachine<TCommand, TResult> Machine { get; }
@@ -80,9 +81,9 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
 
     public void Apply(in Context context, Value command, IOutput output)
     {
-        using var call = new MachineCall(this, output);
         Machine.LimitBytes = context.LimitBytes;
-        output.Result(new Value(results.Encode(Machine.Apply(Decode(command), context))));
+        Change(context, output, (Adapter: this, command, output), static (machine, context, call) =>
+            call.output.Result(new Value(call.Adapter.results.Encode(machine.Apply(call.Adapter.Decode(call.command), context)))));
     }
 
     private TCommand Decode(Value command)
@@ -97,28 +98,55 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
         }
     }
 
-    public void OnSessionOpened(ulong session, ulong timeoutMs, in Context context, IOutput output)
+    public void OnSessionOpened(ulong session, ulong timeoutMs, in Context context, IOutput output) =>
+        Change(context, output, (session, timeoutMs), static (machine, context, call) =>
+            machine.OnSessionOpened(call.session, TimeSpan.FromMilliseconds(call.timeoutMs), context));
+
+    public void OnSessionClosed(ulong session, in Context context, IOutput output) =>
+        Change(context, output, session, static (machine, context, session) => machine.OnSessionClosed(session, context));
+
+    public void OnSuccession(ulong graceMs, in Context context, IOutput output) =>
+        Change(context, output, graceMs, static (machine, context, graceMs) =>
+            machine.OnClusterRestored(TimeSpan.FromMilliseconds(graceMs), context));
+
+    public void OnTime(in Context context, IOutput output) =>
+        Change(context, output, argument: 0, static (machine, context, _) => machine.OnTime(context));
+
+    // Makes a call that may change the state.
+    private void Change<T>(in Context context, IOutput output, T argument, Action<StateMachine<TCommand, TResult>, Context, T> change)
     {
         using var call = new MachineCall(this, output);
-        Machine.OnSessionOpened(session, TimeSpan.FromMilliseconds(timeoutMs), context);
+        held = context.Rules.FailuresAreUndone && Machine.TryBeginChange() ? notifications : null;
+        try
+        {
+            change(Machine, context, argument);
+        }
+        catch (Exception e) when (held is not null && e is not OutOfMemoryException)
+        {
+            // Watchers must learn of changes that stay. Another release may have an immutable state, and must get the same digest.
+            if (!Machine.TryUndoChange())
+            {
+                foreach (var (topic, notification) in notifications)
+                    output.NotifyOutsideDigest(topic, notification);
+            }
+            throw;
+        }
+        foreach (var (topic, notification) in notifications)
+            output.Notify(topic, notification);
     }
 
-    public void OnSessionClosed(ulong session, in Context context, IOutput output)
+    private void Notify(string topic, TResult notification)
     {
-        using var call = new MachineCall(this, output);
-        Machine.OnSessionClosed(session, context);
-    }
-
-    public void OnSuccession(ulong graceMs, in Context context, IOutput output)
-    {
-        using var call = new MachineCall(this, output);
-        Machine.OnClusterRestored(TimeSpan.FromMilliseconds(graceMs), context);
-    }
-
-    public void OnTime(in Context context, IOutput output)
-    {
-        using var call = new MachineCall(this, output);
-        Machine.OnTime(context);
+        if (output is null)
+        {
+            throw new InvalidOperationException(
+                "Notify can only be called while the machine applies a command, or handles a session event or the passing of time.");
+        }
+        var encoded = new Value(results.Encode(notification));
+        if (held is null)
+            output.Notify(topic, encoded);
+        else
+            held.Add((topic ?? throw new ArgumentNullException(nameof(topic)), encoded));
     }
 
     public Value Query(Value question)
@@ -163,6 +191,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
         public void Dispose()
         {
             adapter.output = null;
+            adapter.notifications.Clear();
             culture.Dispose();
         }
     }

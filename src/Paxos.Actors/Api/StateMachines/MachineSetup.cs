@@ -31,15 +31,25 @@ internal abstract class MachineSetup(string name)
         return new($"The machine '{Name}' has the types {Types}, not {distinct}.", nameof(name));
     }
 
-    /// <summary>Warns if a command or a result may be unreadable.</summary>
-    public abstract void CheckCalls(ValueWarnings warnings);
+    /// <summary>Returns why JSON cannot read a command or a result, with the remedy, or null.</summary>
+    public static string? CallProblem<TCommand, TResult>(ICodec<TCommand> commands, ICodec<TResult> results) =>
+        (commands as JsonCodec<TCommand>)?.UnreadableMembers.FirstOrDefault()
+        ?? (results as JsonCodec<TResult>)?.UnreadableMembers.FirstOrDefault();
+
+    public static string Refusal(string name, string problem) => $"The state machine '{name}' would lose data. {problem}";
+
+    /// <summary>Creates and checks the <see cref="HostedMachine.Spare"/>. A node calls it before it writes anything.</summary>
+    /// <exception cref="PaxosConfigurationException">The machine cannot run.</exception>
+    public abstract IStateMachine CreateSpare();
 
     /// <summary>Returns the shapes of the commands and the state in this release.</summary>
     public abstract ShapeRecord Shapes();
 
     /// <summary>Creates the group of the machine, with its log.</summary>
+    /// <param name="spare">The result of <see cref="CreateSpare"/>.</param>
     /// <param name="clock">The node's clock for sessions.</param>
-    public abstract HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings, RecordedShapes shapes);
+    public abstract HostedMachine Host(
+        IStateMachine spare, PaxosSettings settings, TimeProvider clock, ValueWarnings warnings, RecordedShapes shapes);
 
     /// <summary>
     /// Returns an <see cref="IStateMachineClient{TCommand,TResult}"/> for the machine of a cluster of which this node is not a member.
@@ -61,27 +71,19 @@ internal sealed class MachineSetup<TCommand, TResult>(
 {
     public override string Types => $"<{typeof(TCommand).Name}, {typeof(TResult).Name}>";
 
-    public override void CheckCalls(ValueWarnings warnings)
+    public override IStateMachine CreateSpare()
     {
-        warnings.CheckReadable(Name, "command", commands);
-        warnings.CheckReadable(Name, "result", results);
+        var spare = NewMachine();
+        if (spare.NewestVersion is < 0 and var newest)
+            throw new PaxosConfigurationException($"The NewestVersion of the state machine '{Name}' is {newest}, but must be 0 or more.");
+        return spare.Machine.SnapshotProblem(create) is { } problem ? throw new PaxosConfigurationException(Refusal(Name, problem)) : spare;
     }
 
-    public override HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings, RecordedShapes shapes)
+    public override HostedMachine Host(
+        IStateMachine spare, PaxosSettings settings, TimeProvider clock, ValueWarnings warnings, RecordedShapes shapes)
     {
-        var rules = NewMachine();
+        var rules = (MachineAdapter<TCommand, TResult>)spare;
         var newest = rules.NewestVersion;
-        if (newest < 0)
-            throw new PaxosConfigurationException($"The NewestVersion of the state machine '{Name}' is {newest}, but must be 0 or more.");
-        if (rules.Machine.MemberOutsideSnapshots is { } member)
-        {
-            warnings.Report(
-                rules.Machine.GetType(),
-                $"Its snapshots have only State, so a restart loses '{member}'. Move it into State, or mark it with [JsonIgnore].");
-        }
-        warnings.Report(typeof(TResult), (results as JsonCodec<TResult>)?.TypeChange);
-        rules.Machine.CheckState(Name, warnings);
-        CheckCalls(warnings);
         var watchedResults = warnings.Watch(results);
         // Each replica of this process has the version that its heartbeats have announced, even if the app's configuration changes.
         IStateMachine NewAnnounced() =>

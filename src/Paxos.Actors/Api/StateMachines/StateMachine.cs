@@ -1,5 +1,4 @@
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -31,13 +30,15 @@ public abstract class StateMachine<TCommand, TResult>
     /// <inheritdoc cref="IStateMachine.Settings"/>
     internal virtual Value ReplicatedSettings { get => default; set { } }
 
-    /// <summary>Names a member that seems to hold state, although no snapshot has it. Null: none is known.</summary>
-    internal virtual string? MemberOutsideSnapshots => null;
+    /// <summary>Returns why a snapshot would not bring the state back, with the remedy. Null: it would, or that cannot be known.</summary>
+    /// <param name="create">Creates another such machine.</param>
+    internal virtual string? SnapshotProblem(Func<object> create) => null;
 
-    /// <summary>Warns if a snapshot may be unreadable. A machine that writes its own snapshots cannot be checked.</summary>
-    internal virtual void CheckState(string name, ValueWarnings warnings)
-    {
-    }
+    /// <summary>Remembers the state for <see cref="TryUndoChange"/>. False: only the app knows where the state is.</summary>
+    internal virtual bool TryBeginChange() => false;
+
+    /// <summary>Puts back the state of the last <see cref="TryBeginChange"/>. False: the changes stay.</summary>
+    internal virtual bool TryUndoChange() => false;
 
     /// <summary>
     /// Returns why the command makes no sense, or null. It is called before the command is proposed, by any thread, on a machine that
@@ -47,7 +48,8 @@ public abstract class StateMachine<TCommand, TResult>
 
     /// <summary>
     /// Applies one command. An exception is the command's result, and its caller gets a <see cref="CommandFailedException"/>. So it must
-    /// happen on every node or on none. Changes made before it stay.
+    /// happen on every node or on none. A <see cref="StateMachine{TState,TCommand,TResult}"/> with an immutable state then changes
+    /// nothing, and notifies nobody. In any other machine, changes made before the exception may stay.
     /// </summary>
     public abstract TResult Apply(TCommand command, in Context context);
 

@@ -6,7 +6,7 @@ namespace Paxos.Actors.StateMachines;
 /// <summary>A state machine that keeps all its data in <see cref="State"/>. It writes, checks and restores its own snapshots.</summary>
 /// <remarks>
 /// <para>
-/// Prefer records and immutable collections, which are encoded in the background. The log waits while any other state is encoded.
+/// Prefer records and immutable collections. They are encoded in the background, and a command that throws leaves them unchanged.
 /// </para>
 /// <inheritdoc cref="StateMachine{TCommand,TResult}" path="/remarks/node()"/>
 /// </remarks>
@@ -14,7 +14,14 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
 {
     private static readonly bool IsImmutable = Immutability.Holds(typeof(TState));
 
+    private static readonly bool ChangesInPlace = Mutability.Holds(typeof(TState));
+
     private readonly ICodec<TState> codec;
+    private readonly MachineFields fields;
+
+    // The values before the current change.
+    private readonly object?[] fieldsBefore;
+    private TState stateBefore;
 
     /// <summary>Checks that a snapshot would have the whole state.</summary>
     /// <param name="initial">The state before the first command. If it is mutable, each machine needs its own.</param>
@@ -26,7 +33,9 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
         if (this.codec is JsonCodec<TState> { TypeChange: { } change })
             throw Changed(change);
         _ = Encode(initial);
-        State = initial;
+        State = stateBefore = initial;
+        fields = MachineFields.Of(GetType());
+        fieldsBefore = new object?[fields.Count];
     }
 
     internal override JsonShape[]? StateShape => ShapeBuilder.Of(codec);
@@ -34,13 +43,29 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
     /// <summary>The replicated state. No other field or property of the machine is in a snapshot.</summary>
     public TState State { get; protected set; }
 
-    // UseVersion sets the version before each restore.
-    internal override string? MemberOutsideSnapshots => StateMember.DataFields(GetType())
-        .Where(each => each.DeclaringType!.IsSubclassOf(typeof(StateMachine<TState, TCommand, TResult>)) && Immutability.MayChange(each))
-        .Select(StateMember.SourceName)
-        .FirstOrDefault(name => this is not IVersionedMachine<TCommand> || !name.Contains("version", StringComparison.OrdinalIgnoreCase));
+    internal override string? SnapshotProblem(Func<object> create) => fields.OutsideSnapshots(this, create).ToList() is [_, ..] lost
+        ? $"Its snapshots have only State, so a restart loses '{string.Join("', '", lost)}'. Move it into State, or mark it with "
+            + "[JsonIgnore] if no result depends on it. If it has data already, restart no node before you have read that with a query."
+        : (codec as JsonCodec<TState>)?.UnreadableMembers.FirstOrDefault();
 
-    internal override void CheckState(string name, ValueWarnings warnings) => warnings.CheckReadable(name, "state", codec);
+    internal override bool TryBeginChange()
+    {
+        stateBefore = State;
+        fields.Save(this, fieldsBefore);
+        return true;
+    }
+
+    // A State that was replaced is put back whatever its type is. Otherwise a release that adds a list to the state would keep a change
+    // that the earlier release undoes.
+    internal override bool TryUndoChange()
+    {
+        var isReplaced = typeof(TState).IsValueType ? !Equals(stateBefore, State) : !ReferenceEquals(stateBefore, State);
+        if (fields.RestoresMutableData || (ChangesInPlace && !isReplaced))
+            return false;
+        State = stateBefore;
+        fields.PutBack(this, fieldsBefore);
+        return true;
+    }
 
     /// <summary>Encodes <see cref="State"/>. If JSON would change it, the snapshot fails, and the log keeps its entries.</summary>
     public override Action<Stream> Freeze()

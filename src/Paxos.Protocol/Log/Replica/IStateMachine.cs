@@ -25,6 +25,9 @@ internal interface IOutput
     /// <summary>Sends a notification to everyone who watches the topic. The <see cref="WatchHistory"/> keeps the latest ones.</summary>
     void Notify(string topic, Value notification);
 
+    /// <summary>Sends a notification that other replicas may drop, so the digest does not cover it.</summary>
+    void NotifyOutsideDigest(string topic, Value notification) => Notify(topic, notification);
+
     /// <summary>Sends notifications that belong together.</summary>
     void Notify(INotificationSet set)
     {
@@ -39,8 +42,8 @@ internal interface IOutput
 internal interface IStateMachine
 {
     /// <summary>
-    /// Applies one command. An exception becomes its result, so it must be thrown on every node or on none. Changes made before the
-    /// exception remain.
+    /// Applies one command. An exception becomes its result, so it must be thrown on every node or on none. The replica undoes
+    /// nothing.
     /// </summary>
     /// <exception cref="UndecodableCommandException">Nothing has changed, and other nodes may be able to apply the command.</exception>
     void Apply(in Context context, Value command, IOutput output);

@@ -21,8 +21,10 @@ internal sealed class MachineOutput(RunningDigest digest, WatchHistory history) 
     {
         digest.Mix(topic);
         digest.Mix(notification.Bytes.Span);
-        Tell(new Notified(index, topic, notification));
+        NotifyOutsideDigest(topic, notification);
     }
+
+    public void NotifyOutsideDigest(string topic, Value notification) => Tell(new Notified(index, topic, notification));
 
     public void Notify(INotificationSet set)
     {

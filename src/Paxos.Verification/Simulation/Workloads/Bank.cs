@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol;
@@ -8,39 +9,42 @@ namespace Paxos.TestKit.Simulation;
 internal sealed record MoneyTransfer(ulong Number, int From, int To, ulong Amount);
 
 /// <summary>A state machine as an app writes it. The total amount of money never changes.</summary>
-internal sealed class Bank : StateMachine<MoneyTransfer, bool>
+internal sealed class Bank()
+    : StateMachine<ImmutableArray<ulong>, MoneyTransfer, bool>([.. Enumerable.Repeat(Total / Accounts, Accounts)], new BalancesCodec())
 {
     public const int Accounts = 4;
     public const ulong Total = 100 * Accounts;
-    private readonly ulong[] balances = [.. Enumerable.Repeat(Total / Accounts, Accounts)];
 
-    public IReadOnlyList<ulong> Balances => balances;
+    public IReadOnlyList<ulong> Balances => State;
 
+    /// <exception cref="OverflowException">The account has too little, and the rules undo the first half of the transfer.</exception>
     public override bool Apply(MoneyTransfer command, in Context context)
     {
-        if (balances[command.From] < command.Amount)
+        if (State[command.From] < command.Amount && !context.Rules.FailuresAreUndone)
             return false;
-        balances[command.From] -= command.Amount;
-        balances[command.To] += command.Amount;
+        State = State.SetItem(command.To, State[command.To] + command.Amount);
+        State = State.SetItem(command.From, checked(State[command.From] - command.Amount));
         return true;
     }
+}
 
-    public override Action<Stream> Freeze()
+internal sealed class BalancesCodec : ICodec<ImmutableArray<ulong>>
+{
+    public ReadOnlyMemory<byte> Encode(ImmutableArray<ulong> value)
     {
         var writer = new CanonicalWriter();
-        foreach (var balance in balances)
+        foreach (var balance in value)
             writer.Number(balance);
-        var frozen = writer.Written.ToArray();
-        return snapshot => snapshot.Write(frozen);
+        return writer.Written.ToArray();
     }
 
-    public override void Restore(Stream snapshot)
+    public ImmutableArray<ulong> Decode(ReadOnlyMemory<byte> bytes)
     {
-        var bytes = new MemoryStream();
-        snapshot.CopyTo(bytes);
-        var reader = new CanonicalReader(bytes.ToArray());
-        for (var account = 0; account < Accounts; account++)
+        var reader = new CanonicalReader(bytes.Span);
+        var balances = new ulong[Bank.Accounts];
+        for (var account = 0; account < balances.Length; account++)
             balances[account] = reader.Number();
+        return [.. balances];
     }
 }
 

@@ -41,7 +41,14 @@ internal sealed class TwoMachines(NodeId node, SimulatedGroup group, Release rel
         if (release.LacksCodec && context.Index % 4 == 0)
             throw new UndecodableCommandException(new FormatException("This release does not know the command."));
         var heard = new Heard(output);
-        bank.Apply(context, inner, heard);
+        try
+        {
+            bank.Apply(context, inner, heard);
+        }
+        catch (OverflowException)
+        {
+            heard.Result(new Value(new HappenedCodec().Encode(false)));
+        }
         group.Bank.Applied(node, Transfers.Decode(inner.Bytes), context.Index, heard.Happened, (Bank)bank.Machine);
     }
 

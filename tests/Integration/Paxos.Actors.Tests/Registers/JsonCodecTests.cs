@@ -58,7 +58,7 @@ public sealed class JsonCodecTests
         Assert.Contains("Counter.Count", Assert.Throws<ArgumentException>(Register<Counter>).Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(Register<System.Numerics.BigInteger>);
         Register<Order>();
-        Register<Cached>();
+        Assert.Contains("Cached.text", Assert.Throws<ArgumentException>(Register<Cached>).Message, StringComparison.Ordinal);
         Register<KeyValuePair<string, int>?>();
         Register<Holder<Dictionary<string, long?>>>();
     }

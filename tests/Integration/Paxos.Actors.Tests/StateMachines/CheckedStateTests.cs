@@ -72,13 +72,6 @@ public sealed class CheckedStateTests
     public void A_computed_property_is_in_no_snapshot() =>
         Assert.Equal("""{"Count":3}"""u8.ToArray(), Written(new Holder<Computing>(new(3)).Freeze()).ToArray());
 
-    [Fact]
-    public void State_in_another_member_is_found()
-    {
-        Assert.Null(new Holder<int>(0).MemberOutsideSnapshots);
-        Assert.Equal("Total", new Forgetful().MemberOutsideSnapshots);
-    }
-
     private static MemoryStream Written(Action<Stream> write)
     {
         var snapshot = new MemoryStream();
@@ -130,15 +123,5 @@ public sealed class CheckedStateTests
             State = command;
             return 0;
         }
-    }
-
-    private sealed class Forgetful() : StateMachine<int, int, int>(0)
-    {
-        [JsonIgnore]
-        public int Last { get; private set; }
-
-        public int Total { get; private set; }
-
-        public override int Apply(int command, in Context context) => Total += Last = command;
     }
 }

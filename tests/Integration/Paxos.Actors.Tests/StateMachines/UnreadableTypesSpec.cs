@@ -44,23 +44,25 @@ public sealed class UnreadableTypesSpec
     public void A_readable_type_has_no_problem(Type type) => Assert.Empty(new ReadCheck(JsonSerializerOptions.Default).Problems(type));
 
     [Fact]
-    public Task A_machine_with_unreadable_members_warns_before_its_first_call_and_works() => VirtualTime.RunAsync(async () =>
+    public void A_machine_with_an_unreadable_member_is_refused_at_the_registration()
     {
-        var setup = PaxosSetup.Empty.WithMachine("tags", () => new Tags());
-        await using var cluster = await Simulated.StartAsync(nodes: 1, setup: setup);
-        cluster.StartApp("registered", setup: setup);
-        var app = cluster.StartApp();
-        app.StateMachine<Box<Job>, Box<Basket>>("tags");
-        var tags = app.StateMachine<Box<Job>, Box<Basket>>("tags");
-        await app.ReadyAsync();
+        Assert.Contains("IReadOnlySet", Refusal<IReadOnlySet<string>, int, int>(), StringComparison.Ordinal);
+        Assert.Contains("'jobId'", Refusal<int, Job, int>(), StringComparison.Ordinal);
+        Assert.Contains("'items'", Refusal<int, int, Basket>(), StringComparison.Ordinal);
+        Assert.Contains("JsonElement", Refusal<int, int, object>(), StringComparison.Ordinal);
 
-        Assert.Contains("IReadOnlySet", Assert.Single(cluster.Lines("a", "A state of the state machine 'tags'")), StringComparison.Ordinal);
-        foreach (var process in (string[])["a", "registered", "app"])
-        {
-            Assert.Contains("'jobId'", Assert.Single(cluster.Lines(process, "A command of")), StringComparison.Ordinal);
-            Assert.Contains("'items'", Assert.Single(cluster.Lines(process, "A result of")), StringComparison.Ordinal);
-        }
-        Assert.Equal(new(null), await tags.ApplyAsync(new(null)));
+        static string Refusal<TState, TCommand, TResult>() => Assert.Throws<ArgumentException>(() =>
+            PaxosSetup.Empty.WithMachine("boxes", () => new Boxes<TState, TCommand, TResult>())).Message;
+    }
+
+    [Fact]
+    public Task A_client_without_the_machine_refuses_an_unreadable_result() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+
+        var refusal = Assert.Throws<ArgumentException>(() => cluster.StartApp().StateMachine<int, Box<Basket>>("boxes"));
+
+        Assert.Contains("'items'", refusal.Message, StringComparison.Ordinal);
     });
 
     private sealed record Box<T>(T? Item);
@@ -85,8 +87,8 @@ public sealed class UnreadableTypesSpec
         public ReadOnlyCollection<Tree> Computed => Children.AsReadOnly();
     }
 
-    private sealed class Tags() : StateMachine<Box<IReadOnlySet<string>>, Box<Job>, Box<Basket>>(new(null))
+    private sealed class Boxes<TState, TCommand, TResult>() : StateMachine<Box<TState>, Box<TCommand>, Box<TResult>>(new(default))
     {
-        public override Box<Basket> Apply(Box<Job> command, in Context context) => new(null);
+        public override Box<TResult> Apply(Box<TCommand> command, in Context context) => new(default);
     }
 }

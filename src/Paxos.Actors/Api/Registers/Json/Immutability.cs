@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Reflection;
-using System.Text.Json.Serialization;
 using static Paxos.Actors.Registers.Json.StateMember;
 
 namespace Paxos.Actors.Registers.Json;
@@ -11,11 +10,6 @@ internal static class Immutability
 {
     /// <summary>True if no part of such a value can change, so that another thread may read it. In doubt, it is false.</summary>
     public static bool Holds(Type type) => Holds(type, seen: []);
-
-    /// <summary>True if the field is not readonly, or has a mutable type. Captured constructor parameters are ignored.</summary>
-    public static bool MayChange(FieldInfo field) => !field.Name.EndsWith(">P", StringComparison.Ordinal)
-        && field.DeclaringType!.GetProperty(SourceName(field), Declared)?.IsDefined(typeof(JsonIgnoreAttribute)) != true
-        && (!field.IsInitOnly || !Holds(field.FieldType));
 
     private static bool Holds(Type type, HashSet<Type> seen)
     {
