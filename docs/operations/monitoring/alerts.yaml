@@ -203,12 +203,20 @@ groups:
           summary: "The state of cluster {{ $labels.paxos_cluster }} uses {{ $value | humanizePercentage }} of its quota"
           description: "At the quota, writes that grow the state fail. Give all voters more memory or a higher quota, or delete data."
 
+      - alert: PaxosIdempotencyKeysAlmostFull
+        expr: max by (paxos_cluster, paxos_group) (paxos_log_idempotency_keys / (paxos_log_idempotency_capacity > 0)) > 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: "Group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} is near its capacity for idempotency keys"
+          description: "At the capacity, writes with new keys fail. Raise paxos.log.idempotency-capacity, or lower idempotency-keep."
+
+      # Only under log rules 12.
       - alert: PaxosIdempotencyKeysForgotten
         expr: max by (paxos_cluster, paxos_group) (increase(paxos_log_idempotency_evictions_total[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "Group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} forgets idempotency keys early"
-          description: "A write that a caller repeats may be applied twice. Raise paxos.log.idempotency-max-bytes on all nodes."
+          description: "A write that a caller repeats may be applied twice. Finish the upgrade, and remove paxos.log.newest-rules."
 
       # Most damage is repaired within seconds.
       - alert: PaxosStorageDamaged

@@ -57,7 +57,7 @@ internal sealed class LogCounts
             case CallCompleted { Result.Kind: ResultKind.SessionExpired }:
                 Commands[2].Count.Add();
                 break;
-            case CallCompleted { Result.Kind: ResultKind.Busy }:
+            case CallCompleted { Result.Kind: ResultKind.Busy or ResultKind.KeysFull }:
                 Commands[4].Count.Add();
                 break;
             // The caller sends the command again.

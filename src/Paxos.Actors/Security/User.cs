@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Decisions;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Users;
 
@@ -82,7 +83,7 @@ internal sealed record User
     /// </summary>
     public string OwnKey(string idempotencyKey) =>
         // The hash is never longer than a key may be. No name contains a slash.
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{Name}/{idempotencyKey}")));
+        TransientKeys.Mark(Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{Name}/{idempotencyKey}"))), idempotencyKey);
 
     public bool Equals(User? other) =>
         other is not null

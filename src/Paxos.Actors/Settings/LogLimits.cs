@@ -16,12 +16,17 @@ internal sealed class LogLimits(SettingReader log, MemoryBudget budget)
     // So that a small node still takes a value of the largest size.
     private const int MinCommandBytes = 2 * MiB;
 
+    // The least memory of an idempotency key with its result.
+    private const int KeptKeyBytes = 256;
+
     private readonly ByteSetting snapshotEvery = log.Bytes("snapshot-every-bytes", LogOptions.Default.SnapshotEveryBytes);
     private readonly ByteSetting retain = log.Bytes("retain-bytes", LogOptions.Default.RetainBytes);
     private readonly ByteSetting queue = log.Bytes("queue-bytes", LogOptions.Default.QueueBytes);
     private readonly ByteSetting catchUp = log.Bytes("catch-up-bytes", 256 * MiB);
     private readonly ByteSetting commands = log.Bytes("max-in-flight-bytes", LogClientOptions.Default.MaxPendingBytes);
     private readonly ByteSetting keys = log.Bytes("idempotency-max-bytes");
+    private readonly int? keyCapacity = log.AtLeastOneOrAuto("idempotency-capacity");
+    private readonly int keyResults = log.AtLeastOne("idempotency-max");
     private readonly ByteSetting results = log.Bytes("session-results-bytes");
     private readonly ByteSetting history = log.Bytes("watch-history-bytes");
     private readonly int calls = log.AtLeastOne("max-in-flight");
@@ -67,4 +72,20 @@ internal sealed class LogLimits(SettingReader log, MemoryBudget budget)
     public (long KeyBytes, long ResultBytes) OfBatches(MemoryBudget smallest, bool isService, int alike, int groups) => (
         keys.Within((isService ? smallest.Of(MemoryShare.ServiceKeys) : smallest.KeyBytes) / alike),
         results.Within(smallest.Of(MemoryShare.SessionResults) / groups));
+
+    /// <summary>Returns the limit for the results of a group's keys, if their hashes take the other half of the memory.</summary>
+    public long KeyResultBytes(MemoryBudget smallest, int alike) => keys.Within(smallest.KeyBytes / 2 / alike);
+
+    /// <summary>Returns the number of users' idempotency keys at which a group refuses new ones.</summary>
+    /// <param name="resultBytes">The group's limit for the results of keys.</param>
+    /// <param name="ofOthers">The number of keys in the other groups.</param>
+    public long KeyCapacity(MemoryBudget smallest, long resultBytes, int groups, long ofOthers)
+    {
+        // A fifth is reserved in equal parts, so a busy group cannot starve another one. Idle groups leave it all the rest.
+        var hashes = smallest.KeyBytes / 2 / KeyHashes.BytesPerKey;
+        var share = (hashes / 5 / groups) + Math.Max(0, hashes - (hashes / 5) - ofOthers);
+        // By default, a group refuses no key while the settings have room for its result.
+        var withResults = keyResults == LogSettings.Default.IdempotencyMax ? resultBytes / KeptKeyBytes : keyResults;
+        return keyCapacity ?? Math.Max(BatchLimits.MinKeys, Math.Max(share, withResults));
+    }
 }

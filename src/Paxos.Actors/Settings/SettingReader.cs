@@ -84,6 +84,9 @@ internal sealed class SettingReader(Config section, string path)
 
     public int AtLeastOne(string setting) => Number(setting, 1, int.MaxValue);
 
+    /// <summary>Returns null for the word "auto".</summary>
+    public int? AtLeastOneOrAuto(string setting) => Word(setting) == "auto" ? null : AtLeastOne(setting);
+
     /// <summary>Reads a size that yields to the memory budget unless somebody has set it.</summary>
     public ByteSetting Bytes(string setting) => new(AtLeastOne(setting), IsUnset(setting));
 

@@ -47,6 +47,12 @@ internal abstract record Command
     {
         /// <summary>As in <see cref="Apply.Generation"/>. It needs <see cref="AfterSlot"/>.</summary>
         public ulong Generation { get; init; }
+
+        /// <summary>
+        /// True if a program has made the key for its own quick retries. The log may forget it early, and never refuses it for lack of
+        /// room. It needs <see cref="AfterSlot"/> and <see cref="EntryRules.KeysOutliveResults"/>.
+        /// </summary>
+        public bool IsTransient { get; init; }
     }
 
     /// <summary>
@@ -222,17 +228,18 @@ internal abstract record Command
         }
         writer.Incarnation(new Incarnation(keyed.Nonce));
         writer.Incarnation(new Incarnation(new UInt128(keyed.RepeatedWithinMs, slot)));
-        WriteOptional(writer, keyed.Generation);
+        WriteOptional(writer, new UInt128(keyed.IsTransient ? 1UL : 0, keyed.Generation));
     }
 
     private static Keyed ReadKeyed(Value value, Origin? origin, ref CanonicalReader reader)
     {
         var (key, payload, nonce) = (reader.Text(), Tail(value, ref reader), ReadOptional(ref reader));
         var hasSlot = reader.Remaining >= 16;
-        var both = ReadOptional(ref reader);
+        var (both, last) = (ReadOptional(ref reader), ReadOptional(ref reader));
         return new Keyed(key, payload, nonce, hasSlot ? (ulong)both : null, (ulong)(both >> 64))
         {
-            Generation = (ulong)ReadOptional(ref reader),
+            Generation = (ulong)last,
+            IsTransient = last >> 64 == 1,
             Origin = origin,
         };
     }

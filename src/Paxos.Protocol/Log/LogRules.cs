@@ -23,6 +23,9 @@ internal static class LogRules
     /// <summary>From this number on, a put may keep the deadline and the session of its register.</summary>
     public const ulong KeptLifetimes = 13;
 
+    /// <summary>From this number on, keys outlive their results. Commands mark transient keys, and batches name the capacity.</summary>
+    public const ulong LastingKeys = 13;
+
     /// <summary>The highest number that this release supports.</summary>
     public const ulong Newest = 13;
 }

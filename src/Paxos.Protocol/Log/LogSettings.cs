@@ -19,14 +19,14 @@ public sealed record LogSettings
     public TimeSpan IdempotencyKeep { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// The maximum number of idempotency keys. Beyond it, the log forgets the oldest ones early. From log rules 5 on, the default value means
-    /// that only <see cref="IdempotencyMaxBytes"/> applies.
+    /// The maximum number of idempotency keys with results. Beyond it, the log drops the oldest results. From log rules 5 on, the default
+    /// value means that only <see cref="IdempotencyMaxBytes"/> applies.
     /// </summary>
     public int IdempotencyMax { get; init; } = 100_000;
 
     /// <summary>
-    /// The maximum memory of the idempotency keys and their results, in bytes. Beyond it, the log forgets the oldest keys early. The leader's
-    /// value applies.
+    /// The maximum memory of the idempotency keys and their results, in bytes. Beyond it, the log drops the oldest results. The
+    /// leader's value applies.
     /// </summary>
     public int IdempotencyMaxBytes { get; init; } = 64 * 1024 * 1024;
 

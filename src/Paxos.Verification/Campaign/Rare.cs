@@ -76,7 +76,8 @@ internal static class Rare
     public const string UnknownApplied = "a call without an answer had taken effect";
     public const string ConditionFailed = "the condition of a write did not hold";
     public const string KeyRepeated = "a command was repeated with its idempotency key";
-    public const string KeysForgotten = "idempotency keys were forgotten early";
+    public const string ResultDropped = "a retry found its idempotency key without the result";
+    public const string KeyRefused = "an idempotency key was refused at the capacity";
     public const string GatewayGaveUp = "a gateway gave up a call, and a later call of its sender was answered";
     public const string GatewayReplaced = "a gateway was replaced during a call, and a later call of its sender was answered";
     public const string OtherValueDecided = "a proposal got another client's value";

@@ -19,7 +19,7 @@ internal enum LateGroup
 }
 
 /// <summary>What the seed decides before a run begins. Timeouts are the shipped ones. Limits are small, so that a short run reaches them.</summary>
-/// <param name="ForgetsKeys">True: the log keeps so few idempotency keys that a client must not repeat a call itself.</param>
+/// <param name="ForgetsKeys">True: the log keeps so few results that a client must not repeat a call with a transient key.</param>
 internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups, LateGroup Late, Disaster Disaster, bool ForgetsKeys, string Settings)
 {
     public const int GroupSegments = 3;
@@ -63,6 +63,7 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
             paxos.log.retain-bytes = 1
             paxos.log.snapshot-chunk-bytes = {random.Pick([400, 400, 262144])}
             paxos.log.idempotency-max = {(forgetsKeys ? 3 : 100000)}
+            paxos.log.idempotency-capacity = {(forgetsKeys && snapshotEvery is (12 or 30) ? "10" : "auto")}
             paxos.log.digest-interval = 10
             paxos.log.watch-history-events = {random.Pick([5, 10000])}
             paxos.log.watch-buffer = {random.Pick([2, 1000])}

@@ -138,7 +138,6 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
             world.Count(Rare.SnapshotInstalled, line.Contains("restored from another node's snapshot", StringComparison.Ordinal));
             world.Count(Rare.SettingsChanged, line.Contains("uses paxos.log.", StringComparison.Ordinal));
             world.Count(Rare.Migrated, line.Contains("the migration has ended", StringComparison.Ordinal));
-            world.Count(Rare.KeysForgotten, line.Contains("idempotency", StringComparison.Ordinal));
         }
     }
 

@@ -113,6 +113,7 @@ internal sealed class ZooKeeperServer
         const int KeyBytes = 1 + sizeof(long) + sizeof(int);
         if (command.Length < KeyBytes || (CommandKind)command.Span[0] is not (CommandKind.ImportPart or CommandKind.FinishImport))
             throw new ArgumentException("The body is not a part of an import. Use 'paxos zookeeper import'.");
+        // TransientKeys recognizes this form.
         var key = "zookeeper-import-" + Convert.ToHexString(command.Span[..KeyBytes]);
         var reader = new RecordReader((await machine.ApplyAsync(command, key, ct).ConfigureAwait(false)).Span);
         return ImportResult.Read(ref reader).Refusal;

@@ -31,6 +31,8 @@ METRICS = [
     ('log_replicas_differ', GROUP, '0', '1'),
     ('log_pending_calls', GROUP, '5', '5'),
     ('log_queue_size_bytes', GROUP, '5', '5'),
+    ('log_idempotency_keys', GROUP, '60', '90'),
+    ('log_idempotency_capacity', GROUP, '100', '100'),
     ('log_idempotency_evictions_total', GROUP, '0', '+1'),
     ('log_commands_total', GROUP + 'paxos_outcome="overloaded"', '0', '+5'),
     ('log_reads_total', GROUP + 'paxos_outcome="overloaded"', '0', '+5'),

@@ -80,6 +80,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Number with { With = "paxos.registers.groups = 2" }, "", "registers.group-segments"),
         (Number, "log.", "newest-rules window eager-slots batch-commands retries-per-second snapshot-every-slots snapshot-soonest-slots retain-slots"),
         (Number, "log.", "max-in-flight session-max-in-flight idempotency-max digest-interval watch-history-events watch-buffer"),
+        (Number, "log.", "idempotency-capacity"),
         (Number, "sqlite-journal.", "replay-rows delete-rows"),
         (Number, "segment-journal.", "replay-rows"),
         (Number, "zookeeper.", "max-connections max-connections-per-address max-sessions max-watches-per-connection group-commit.min-writes"),

@@ -88,9 +88,13 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
         get
         {
             var board = Group.Node.Board;
-            var (keyBytes, resultBytes) = board.Memory.OfBatches(log.Group, new MemoryBudget(board.Peers.MemoryOfVoters.Bytes));
+            var smallest = new MemoryBudget(board.Peers.MemoryOfVoters.Bytes);
+            var (keyBytes, resultBytes) = board.Memory.OfBatches(log.Group, smallest);
             var stateBytes = Group.Node.Platform.Observer is { IsQuotaFull: true } ? 1 : board.Quota.LimitOf(Board.StateBytes);
-            return new BatchLimits(stateBytes, keyBytes, resultBytes);
+            if (Board.Rules < LogRules.LastingKeys)
+                return new BatchLimits(stateBytes, keyBytes, resultBytes);
+            var keys = board.Memory.OfKeys(log.Group, smallest);
+            return new BatchLimits(stateBytes, keys.Bytes, resultBytes, keys.Capacity);
         }
     }
 

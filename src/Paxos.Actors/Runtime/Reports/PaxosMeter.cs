@@ -78,8 +78,14 @@ internal sealed class PaxosMeter : IDisposable
         Gauge(
             "paxos.log.idempotency.size", "By", "The memory of the idempotency keys and their results.",
             log => log.Board.Reported.KeyBytes);
+        Gauge(
+            "paxos.log.idempotency.keys", "{key}", "The idempotency keys that count towards the capacity.",
+            log => log.Board.Reported.UserKeys);
+        Gauge(
+            "paxos.log.idempotency.capacity", "{key}", "The number of idempotency keys at which the group refuses new ones.",
+            log => log.Board.Reported.KeyCapacity);
         Counter(
-            "paxos.log.idempotency.evictions", "{key}", "Idempotency keys that were forgotten early, because their limit was reached.",
+            "paxos.log.idempotency.evictions", "{key}", "Idempotency keys that were forgotten early, which only log rules 12 do.",
             log => log.Board.Reported.Counts.KeyEvictions.Value);
         Counter(
             "paxos.log.applied_commands", "{command}", "Commands that the group's state machine has applied since the cluster was formed.",

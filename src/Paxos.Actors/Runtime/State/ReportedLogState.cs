@@ -18,4 +18,10 @@ internal sealed class ReportedLogState
 
     /// <summary>The memory of the idempotency keys.</summary>
     public long KeyBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The number of users' idempotency keys.</summary>
+    public long UserKeys { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The limit for <see cref="UserKeys"/>. 0: there is none.</summary>
+    public long KeyCapacity { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 }

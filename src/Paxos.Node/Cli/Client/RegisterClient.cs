@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using Paxos.Actors.Registers;
 using Paxos.Node.Http;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Node.Client;
 
@@ -141,5 +142,5 @@ internal sealed class RegisterClient(NodeClient node)
             : null;
 
     // All attempts to send one write must use the same key.
-    public static string NewIdempotencyKey() => string.Create(CultureInfo.InvariantCulture, $"paxos-{Guid.NewGuid():N}");
+    public static string NewIdempotencyKey() => string.Create(CultureInfo.InvariantCulture, $"{TransientKeys.CliPrefix}{Guid.NewGuid():N}");
 }

@@ -119,7 +119,8 @@ export function editor(app) {
     const { version } = seen;
     const name = version ? seen.key : key.value.trim();
     // With the key, the page can repeat the request at another node, and it is applied once.
-    const headers = { 'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-'), ...version ? { 'If-Match': `"${version}"` } : { 'If-None-Match': '*' } };
+    const retryKey = `paxos-retry-${crypto.getRandomValues(new Uint32Array(4)).join('-')}`;
+    const headers = { 'Idempotency-Key': retryKey, ...version ? { 'If-Match': `"${version}"` } : { 'If-None-Match': '*' } };
     isWriting = true;
     try {
       if (method === 'DELETE') {

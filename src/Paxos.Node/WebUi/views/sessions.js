@@ -29,7 +29,7 @@ export function mount(root, app) {
     if (!confirm(`End session ${id}, and delete its keys?`))
       return;
     try {
-      const headers = { 'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-') };
+      const headers = { 'Idempotency-Key': `paxos-retry-${crypto.getRandomValues(new Uint32Array(4)).join('-')}` };
       const { deleted } = await (await app.api(`/v1/sessions/${id}`, { method: 'DELETE', headers })).json();
       news.textContent = `Session ${id} has ended. Deleted keys: ${deleted}.`;
     } catch (error) {

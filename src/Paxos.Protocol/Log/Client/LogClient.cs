@@ -58,9 +58,10 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     /// <summary>Adds a command that has an idempotency key of the caller instead of a place in the client's session.</summary>
     /// <param name="repeatedWithinMs">As in <see cref="Command.Keyed"/>.</param>
     /// <param name="generation">As in <see cref="Command.Apply.Generation"/>.</param>
+    /// <param name="isTransient">As in <see cref="Command.Keyed.IsTransient"/>.</param>
     public void SubmitKeyed(
         ulong callId, string key, Value payload, Now now, Effects effects,
-        ulong repeatedWithinMs = 0, ulong generation = 0, Origin? origin = null)
+        ulong repeatedWithinMs = 0, ulong generation = 0, Origin? origin = null, bool isTransient = false)
     {
         // Each call sends its own copy, even if another call has the same key and payload. The other call's copy may have been applied
         // before this call began.
@@ -69,6 +70,7 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
         var keyed = new Command.Keyed(key, payload, unchecked(token + orders), applied, repeatedWithinMs)
         {
             Generation = generation,
+            IsTransient = isTransient,
             Origin = origin,
         };
         Bind(call, keyed);

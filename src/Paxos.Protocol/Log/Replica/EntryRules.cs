@@ -67,6 +67,11 @@ internal readonly record struct EntryRules(ulong Number)
     /// <summary>An app's machine gets its earlier state back if one of its calls throws. The digest omits its notifications.</summary>
     public bool FailuresAreUndone => Number >= 13;
 
+    /// <summary>
+    /// A user's idempotency key outlives its result as a hash (<see cref="KeyHashes"/>), and new keys are refused at the capacity.
+    /// </summary>
+    public bool KeysOutliveResults => Number >= 13;
+
     /// <summary>A snapshot may carry the <see cref="WatchHistory"/>. Releases without these rules could not read it.</summary>
     public bool SnapshotsCarryHistory => Number >= 13;
 }

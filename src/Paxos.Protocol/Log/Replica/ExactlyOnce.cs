@@ -1,6 +1,7 @@
 // A hash function does no I/O.
 #pragma warning disable RS0030
 
+using System.Globalization;
 using System.IO.Hashing;
 
 namespace Paxos.Protocol.Log;
@@ -31,8 +32,9 @@ internal readonly record struct CommandPlace(ulong Slot, ulong TimeMs, ulong Wal
 /// <item>The command's key may have been forgotten, or the log has refused a copy of the same call.</item>
 /// <item>The command's generation is revoked, so its client has given up on it.</item>
 /// <item>The state has reached its quota.</item>
+/// <item>The command has a user's key, and the group has no room for another one.</item>
 /// </list>
-/// The last two checks report "not applied". So they must follow all checks that can find a copy which has run.
+/// The last three checks report "not applied". So they must follow all checks that can find a copy which has run.
 /// </remarks>
 internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWrites apps, Generations generations, ICommandRunner runner)
 {
@@ -56,9 +58,10 @@ internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWr
             // Another copy of this retry may follow, and must find the key too.
             if (known.Kind != ResultKind.KeyConflict && at.Rules.RetriesRenewKeys)
                 keys.Renew(command.Key, at.TimeMs, at.Slot);
-            // The key may be forgotten before the app's next copy arrives.
-            return AnswerOfApp(command) is null ? KeepForApp(command, known, at) : known;
+            return AnswerKnown(command, known, at);
         }
+        if (keys.Recall(command.Key, payload, at.TimeMs, at.Slot) is { } recalled)
+            return AnswerKnown(command, recalled, at);
         // The client may have retried through a later leader, and the log may have forgotten that result. In a batch that is not late, an
         // unknown key is new or has expired, because no log time has passed since the leader proposed it.
         if (at.IsLate && at.Rules.LateKeysAreRefused)
@@ -68,9 +71,18 @@ internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWr
 
         var first = runner.Run(command.Payload, session: 0, sequence: 0, at.WallMs, effects);
         if (at.Rules.RefusalsLeaveKeysFree && first.Kind == ResultKind.Done && runner.AsksForRetry(first.Value))
-            return KeepRefusal(command, payload, ResultKind.Busy, at);
-        keys.Keep(new KeptResult(command.Key, payload, at.TimeMs, first, at.Slot));
+            return KeepRefusal(command, payload, new Result(ResultKind.Busy, default), at);
+        var isTransient = command.IsTransient && at.Rules.KeysOutliveResults;
+        keys.Keep(new KeptResult(command.Key, payload, at.TimeMs, first, at.Slot) { IsTransient = isTransient });
         return KeepForApp(command, first, at);
+    }
+
+    private Result AnswerKnown(Command.Keyed command, Result known, in CommandPlace at)
+    {
+        // The key may be forgotten before the app's next copy arrives.
+        if (AnswerOfApp(command) is not { } ofApp)
+            return KeepForApp(command, known, at);
+        return known.Kind == ResultKind.ResultDropped ? ofApp : known;
     }
 
     private Result RefuseOrRun(Command.Apply command, in CommandPlace at, Effects effects)
@@ -102,13 +114,17 @@ internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWr
             return earlier;
         if (generations.Refuse(command.Generation) is { } revoked)
             return revoked;
-        return runner.IsOverQuota(command.Payload) ? KeepRefusal(command, payload, ResultKind.OverQuota, at) : null;
+        if (runner.IsOverQuota(command.Payload))
+            return KeepRefusal(command, payload, new Result(ResultKind.OverQuota, default), at);
+        if (!at.Rules.KeysOutliveResults || command.IsTransient || keys.UserKeys < keys.Capacity)
+            return null;
+        var capacity = Value.FromUtf8(keys.Capacity.ToString(CultureInfo.InvariantCulture));
+        return KeepRefusal(command, payload, new Result(ResultKind.KeysFull, capacity), at);
     }
 
     // A refusal holds for all copies of this call, but the caller may use the key again when there is room.
-    private Result KeepRefusal(Command.Keyed command, UInt128 payload, ResultKind kind, in CommandPlace at)
+    private Result KeepRefusal(Command.Keyed command, UInt128 payload, Result refusal, in CommandPlace at)
     {
-        var refusal = new Result(kind, default);
         keys.Keep(new KeptResult(IdempotencyKeys.OfCall(command), payload, at.TimeMs, refusal, at.Slot));
         return refusal;
     }

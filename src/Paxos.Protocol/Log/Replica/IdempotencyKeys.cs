@@ -2,12 +2,20 @@ namespace Paxos.Protocol.Log;
 
 /// <summary>The result of a command with an idempotency key. <paramref name="Payload"/> is a hash.</summary>
 /// <param name="Slot">The slot of the key's last use. 0 before <see cref="EntryRules.ResultsHaveByteLimits"/>.</param>
-internal sealed record KeptResult(string Key, UInt128 Payload, ulong TimeMs, Result Result, ulong Slot = 0);
+internal sealed record KeptResult(string Key, UInt128 Payload, ulong TimeMs, Result Result, ulong Slot = 0)
+{
+    /// <summary>See <see cref="Command.Keyed.IsTransient"/>.</summary>
+    public bool IsTransient { get; init; }
+}
 
 /// <summary>The last use of the newest idempotency key that the log has forgotten.</summary>
 internal readonly record struct ForgottenKey(ulong Slot, ulong TimeMs);
 
 /// <summary>The results of commands with an idempotency key, for <see cref="LogSettings.IdempotencyKeep"/> of the log's time.</summary>
+/// <remarks>
+/// Invariant under <see cref="EntryRules.KeysOutliveResults"/>: until its time ends, a user's key is either here with its result, or in
+/// <see cref="Hashes"/>. The capacity only stops new keys, so a limit that shrinks forgets none.
+/// </remarks>
 internal sealed class IdempotencyKeys(LogSettings settings)
 {
     // Keys of the same minute share a deadline. Otherwise, an idle log would need an entry for each key.
@@ -22,6 +30,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     private readonly Dictionary<string, LinkedListNode<KeptResult>> byKey = [];
     private readonly LinkedList<KeptResult> byAge = new();
     private int refusals;
+    private int userResults;
 
     public EntryRules Rules { get; set; }
 
@@ -31,9 +40,18 @@ internal sealed class IdempotencyKeys(LogSettings settings)
 
     public long MaxBytes { get; set; }
 
+    /// <summary>The memory of the keys that have their results.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The number of keys that this object has forgotten early. Only monitoring uses it, so it is not replicated.</summary>
+    public KeyHashes Hashes { get; } = new();
+
+    /// <summary>The limit for <see cref="UserKeys"/>.</summary>
+    public long Capacity { get; set; }
+
+    /// <summary>The number of keys that are not transient, with or without their results.</summary>
+    public long UserKeys => userResults + Hashes.Count;
+
+    /// <summary>The number of keys that were forgotten early under older rules. Only monitoring uses it, so it is not replicated.</summary>
     public long Evictions { get; private set; }
 
     /// <summary>True if a result is a refusal that allows a retry. Such results are kept under <see cref="OfCall"/>.</summary>
@@ -45,9 +63,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
         : Settings.IdempotencyMax == LogSettings.Default.IdempotencyMax ? Bytes > MaxBytes
         : byAge.Count > Settings.IdempotencyMax || Bytes > Math.Max(MaxBytes, Settings.IdempotencyMax * CountedKeyBytes);
 
-    public ulong DueMs => byAge.First is { Value: var oldest }
-        ? (oldest.TimeMs + Settings.IdempotencyKeepMs + SweepMs - 1) / SweepMs * SweepMs
-        : ulong.MaxValue;
+    public ulong DueMs => Math.Min(DueMsOf(byAge.First?.Value.TimeMs), DueMsOf(Hashes.OldestMs));
 
     /// <summary>Returns a key that only the copies of one call have.</summary>
     public static string OfCall(Command.Keyed command) => $"{command.Key}\0{new Incarnation(command.Nonce)}";
@@ -56,6 +72,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     {
         while (byAge.First is { Value: var oldest } && timeMs - oldest.TimeMs >= Settings.IdempotencyKeepMs)
             RemoveOldest();
+        Hashes.Expire(timeMs, Settings.IdempotencyKeepMs);
     }
 
     /// <summary>Returns the answer to a command whose key was used before, or null.</summary>
@@ -66,6 +83,18 @@ internal sealed class IdempotencyKeys(LogSettings settings)
         return kept.Value.Payload == payload ? kept.Value.Result : new Result(ResultKind.KeyConflict, default);
     }
 
+    /// <summary>Returns the answer to a command whose key is kept only as a hash, or null. A retry renews the key.</summary>
+    public Result? Recall(string key, UInt128 payload, ulong timeMs, ulong slot)
+    {
+        if (Hashes.Take(key, payload) is not { } isRetry)
+            return null;
+        var answer = new Result(isRetry ? ResultKind.ResultDropped : ResultKind.KeyConflict, default);
+        // A hash has no slot, and Forgotten must cover the slot of this use when the key ends.
+        if (isRetry)
+            Keep(new KeptResult(key, payload, timeMs, answer, slot));
+        return answer;
+    }
+
     /// <summary>Returns true if an earlier copy of the same call may have been applied under a key that is forgotten now.</summary>
     public bool MayHaveForgotten(Command.Keyed command, ulong timeMs) =>
         Forgotten.Slot > command.AfterSlot
@@ -74,8 +103,14 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     public void Keep(KeptResult kept)
     {
         Restore(kept);
-        for (; IsOverLimit; Evictions++)
-            RemoveOldest();
+        while (IsOverLimit)
+        {
+            var oldest = RemoveOldest();
+            if (!Rules.KeysOutliveResults)
+                Evictions++;
+            else if (IsOfUser(oldest))
+                Hashes.Add(oldest.Key, oldest.Payload, oldest.TimeMs, Settings.IdempotencyKeepMs);
+        }
     }
 
     /// <summary>Adds a key of a snapshot. It forgets no other key, because the replica that wrote the snapshot has not either.</summary>
@@ -84,6 +119,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
         byKey.Add(kept.Key, byAge.AddLast(HasByteLimit ? kept : kept with { Slot = 0 }));
         Bytes += SizeOf(kept);
         refusals += IsRefusal(kept) ? 1 : 0;
+        userResults += IsOfUser(kept) ? 1 : 0;
     }
 
     public void Renew(string key, ulong timeMs, ulong slot)
@@ -101,21 +137,29 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     {
         byKey.Clear();
         byAge.Clear();
-        (Bytes, refusals) = (0, 0);
+        Hashes.Clear();
+        (Bytes, refusals, userResults) = (0, 0, 0);
     }
 
-    private static bool IsRefusal(KeptResult kept) => kept.Result.Kind is ResultKind.OverQuota or ResultKind.Busy;
+    private static bool IsRefusal(KeptResult kept) => kept.Result.Kind is ResultKind.OverQuota or ResultKind.Busy or ResultKind.KeysFull;
+
+    private static bool IsOfUser(KeptResult kept) => !kept.IsTransient && !IsRefusal(kept);
 
     private static long SizeOf(KeptResult kept) => OverheadBytes + (sizeof(char) * kept.Key.Length) + kept.Result.CountedBytes;
 
-    private void RemoveOldest()
+    private ulong DueMsOf(ulong? usedMs) =>
+        usedMs is { } used ? (used + Settings.IdempotencyKeepMs + SweepMs - 1) / SweepMs * SweepMs : ulong.MaxValue;
+
+    private KeptResult RemoveOldest()
     {
         var oldest = byAge.First!.Value;
         if (oldest.Slot > 0)
             Forgotten = new ForgottenKey(oldest.Slot, oldest.TimeMs);
         Bytes -= SizeOf(oldest);
         refusals -= IsRefusal(oldest) ? 1 : 0;
+        userResults -= IsOfUser(oldest) ? 1 : 0;
         byKey.Remove(oldest.Key);
         byAge.RemoveFirst();
+        return oldest;
     }
 }

@@ -111,7 +111,13 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     public long SizeBytes => machine.SizeBytes;
 
     /// <summary>The memory of the idempotency keys and their results.</summary>
-    public long KeyBytes => keys.Bytes;
+    public long KeyBytes => keys.Bytes + (keys.Hashes.Count * KeyHashes.BytesPerKey);
+
+    /// <inheritdoc cref="IdempotencyKeys.UserKeys"/>
+    public long UserKeys => keys.UserKeys;
+
+    /// <summary>The limit for <see cref="UserKeys"/> in the last batch. 0 if its rules have none.</summary>
+    public long KeyCapacity => rules.KeysOutliveResults ? keys.Capacity : 0;
 
     /// <inheritdoc cref="IdempotencyKeys.Evictions"/>
     public long KeyEvictions => keys.Evictions;
@@ -204,6 +210,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         carried,
         sessions.Freeze(),
         keys.Freeze(),
+        keys.Hashes.Freeze(),
         apps.Freeze(),
         machine.Freeze());
 
@@ -242,6 +249,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         limitBytes = limits.StateBytes;
         var settings = Settings.Log;
         keys.MaxBytes = limits.KeyBytes > 0 ? limits.KeyBytes : settings.IdempotencyMaxBytes;
+        keys.Capacity = limits.KeyCapacity > 0 ? limits.KeyCapacity : Math.Max(BatchLimits.MinKeys, keys.MaxBytes / KeyHashes.BytesPerKey);
         resultBytes = !rules.ResultsHaveByteLimits ? long.MaxValue : limits.ResultBytes > 0 ? limits.ResultBytes : settings.SessionResultsBytes;
         keys.Expire(TimeMs);
         while (sessions.Expire(TimeMs) is > 0 and var expired)

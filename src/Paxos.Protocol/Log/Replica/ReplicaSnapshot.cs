@@ -36,7 +36,8 @@ internal sealed record ReplicaState(
 
 /// <summary>The complete state of a replica at one moment. Equal replicas write equal bytes, except for the history.</summary>
 internal sealed class ReplicaSnapshot(
-    ReplicaState state, FrozenHistory? history, SessionState[] sessions, KeptResult[] keys, AppState[] apps, ISnapshotView machine)
+    ReplicaState state, FrozenHistory? history, SessionState[] sessions, KeptResult[] keys, ISnapshotView keyHashes, AppState[] apps,
+    ISnapshotView machine)
     : ISnapshotView
 {
     private const ulong Format = 3;
@@ -65,8 +66,12 @@ internal sealed class ReplicaSnapshot(
             Write(writer, kept.Result);
             if (state.Rules.ResultsHaveByteLimits)
                 writer.Number(kept.Slot);
+            if (kept.IsTransient)
+                writer.Flag(true);
             SnapshotFrames.Write(snapshot, writer);
         }
+        if (state.Rules.KeysOutliveResults)
+            keyHashes.Write(snapshot);
         if (state.Rules.AppsNumberWrites)
             Write(snapshot, writer, apps);
         machine.Write(snapshot);
@@ -87,6 +92,8 @@ internal sealed class ReplicaSnapshot(
                 sessions.Restore(ReadSession(SnapshotFrames.Read(snapshot), state.Rules));
             for (; keyCount > 0; keyCount--)
                 keys.Restore(ReadKey(SnapshotFrames.Read(snapshot), state.Rules));
+            if (state.Rules.KeysOutliveResults)
+                keys.Hashes.Restore(snapshot);
             apps.Forgotten = state.ForgottenWrites;
             var appCount = !state.Rules.AppsNumberWrites ? 0 : new CanonicalReader(SnapshotFrames.Read(snapshot)).Number();
             for (; appCount > 0; appCount--)
@@ -258,8 +265,11 @@ internal sealed class ReplicaSnapshot(
     private static KeptResult ReadKey(byte[] frame, EntryRules rules)
     {
         var reader = new CanonicalReader(frame);
-        return new KeptResult(
-            reader.Text(), reader.Incarnation().Number, reader.Number(), ReadResult(ref reader), !rules.ResultsHaveByteLimits ? 0 : reader.Number());
+        var (key, payload, timeMs, result) = (reader.Text(), reader.Incarnation().Number, reader.Number(), ReadResult(ref reader));
+        return new KeptResult(key, payload, timeMs, result, !rules.ResultsHaveByteLimits ? 0 : reader.Number())
+        {
+            IsTransient = rules.KeysOutliveResults && reader.Remaining > 0 && reader.Flag(),
+        };
     }
 
     private static void Write(Stream snapshot, CanonicalWriter writer, AppState[] apps)

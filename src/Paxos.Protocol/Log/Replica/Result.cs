@@ -37,6 +37,15 @@ internal enum ResultKind : byte
     /// forgotten its result.
     /// </summary>
     Superseded,
+
+    /// <summary>An earlier command has run under this idempotency key, but its result was dropped. This copy was not applied.</summary>
+    ResultDropped,
+
+    /// <summary>
+    /// The group has no room for another idempotency key. No copy of this call is applied, but a new call may use its key. The value is the
+    /// capacity, as text.
+    /// </summary>
+    KeysFull,
 }
 
 /// <summary>

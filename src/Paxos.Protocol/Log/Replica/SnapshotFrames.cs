@@ -15,11 +15,16 @@ internal static class SnapshotFrames
     /// <summary>Writes the content of the writer as one frame, and empties the writer.</summary>
     public static void Write(Stream stream, CanonicalWriter writer)
     {
-        Span<byte> length = stackalloc byte[4];
-        BinaryPrimitives.WriteInt32LittleEndian(length, writer.Written.Length);
-        stream.Write(length);
-        stream.Write(writer.Written);
+        Write(stream, writer.Written);
         writer.Clear();
+    }
+
+    public static void Write(Stream stream, ReadOnlySpan<byte> frame)
+    {
+        Span<byte> length = stackalloc byte[4];
+        BinaryPrimitives.WriteInt32LittleEndian(length, frame.Length);
+        stream.Write(length);
+        stream.Write(frame);
     }
 
     /// <exception cref="InvalidDataException">The frame's length is negative.</exception>

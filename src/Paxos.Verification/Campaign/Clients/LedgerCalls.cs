@@ -1,6 +1,7 @@
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.StateMachines;
+using Paxos.Protocol.Log;
 using Paxos.TestKit.Protocols;
 
 namespace Paxos.TestKit.Campaign;
@@ -17,10 +18,18 @@ internal sealed class LedgerCalls(World world, Holders holders)
     public async Task CallAsync(Client client)
     {
         var number = Receipts.Begin();
-        var key = client.Random.Chance(0.7) ? $"command-{number}" : null;
+        var isTransient = world.Plan.ForgetsKeys && number % 2 == 0;
+        var key = client.Random.Chance(0.7) ? $"{(isTransient ? "paxos-retry" : "command")}-{number}" : null;
+        var mayRepeat = key is not null && (!world.Plan.ForgetsKeys || (!isTransient && KeysOutliveResults(client)));
         var (outcome, position) = await ApplyAsync();
         var era = world.Era;
-        for (var tries = 1; key is not null && !world.Plan.ForgetsKeys && outcome == Outcome.Unknown && tries < MaxTries; tries++)
+        // As if the app had lost the answer, and came back when the result may be gone.
+        if (mayRepeat && world.Plan.ForgetsKeys && number % 4 == 1 && outcome == Outcome.Answered)
+        {
+            outcome = Outcome.Unknown;
+            await client.DelayAsync(1, 3);
+        }
+        for (var tries = 1; mayRepeat && outcome == Outcome.Unknown && tries < MaxTries; tries++)
         {
             world.Count(Rare.KeyRepeated);
             (outcome, position) = await ApplyAsync();
@@ -69,6 +78,9 @@ internal sealed class LedgerCalls(World world, Holders holders)
         }
     }
 
+    private static bool KeysOutliveResults(Client client) =>
+        client.Node?.Machines.All(machine => machine.Group.Board.Rules >= LogRules.LastingKeys) == true;
+
     private static IStateMachineClient<int, long> LedgerOf(Client client) => client.Paxos.StateMachine<int, long>(Ledger.Name);
 
     // While the ledger is being added, an app may call a member without it. An earlier copy may have reached another member.
@@ -81,6 +93,12 @@ internal sealed class LedgerCalls(World world, Holders holders)
         catch (ArgumentException e) when (world.Plan.Late == LateGroup.Ledger)
         {
             throw new OutcomeUnknownException(e.Message);
+        }
+        catch (PaxosException e)
+        {
+            world.Count(Rare.ResultDropped, e.Message.Contains("idempotency-max-bytes", StringComparison.Ordinal));
+            world.Count(Rare.KeyRefused, e.Message.Contains("idempotency-capacity", StringComparison.Ordinal));
+            throw;
         }
     }
 

@@ -177,6 +177,9 @@ internal sealed class SimulatedClient : IHost
     {
         switch (told)
         {
+            case CallCompleted { Result.Kind: ResultKind.ResultDropped } m:
+                End(m.CallId, Outcome.Unknown, default);
+                break;
             case CallCompleted m:
                 world.Marks.Hit(m.Result.Kind == ResultKind.SessionExpired, LogMarks.Expired);
                 End(m.CallId, m.Result.Kind == ResultKind.Done ? Outcome.Done : Outcome.NotApplied, m.Result.Value);

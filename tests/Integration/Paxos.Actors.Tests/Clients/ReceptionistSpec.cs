@@ -193,10 +193,10 @@ public sealed class ReceptionistSpec
         using var inbox = Inbox.Create(cluster.System("a"));
         var clockMs = (await AnswerAsync(new Proto.Calls())).ClockMs;
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(travelMs));
-        foreach (var key in (string[])["first", "second"])
+        foreach (var key in (string[])["paxos-retry-1", "paxos-retry-2"])
             await cluster["a"].Registers.WriteAsync("other", Blue.Bytes, idempotencyKey: key);
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(laterMs));
-        var call = new Proto.Call { Command = Bytes(new RegisterCommand.Put("lamp", Blue).Encode()), IdempotencyKey = "first" };
+        var call = new Proto.Call { Command = Bytes(new RegisterCommand.Put("lamp", Blue).Encode()), IdempotencyKey = "paxos-retry-1" };
         (call.Id, call.IsNumbered) = (1, isNumbered);
 
         var answer = await AnswerAsync(new Proto.Calls

@@ -140,7 +140,7 @@ public sealed class LogMemorySpec
     });
 
     [Fact]
-    public Task All_replicas_keep_as_many_idempotency_keys_as_the_smallest_voter_can_hold() => VirtualTime.RunAsync(async () =>
+    public Task All_replicas_keep_as_many_results_of_keys_as_the_smallest_voter_can_hold() => VirtualTime.RunAsync(async () =>
     {
         // The keys of the group "users" have a small share, which few commands exceed.
         await using var cluster = Simulated.Create(
@@ -155,8 +155,11 @@ public sealed class LogMemorySpec
             await cluster["a"].StateMachine<int, string>("users").ApplyAsync(10_000, idempotencyKey: $"{i}");
         await cluster.Start("c", Small).ReadyAsync();
         await cluster.AllAppliedAsync();
-        Assert.All(cluster.Names, node => Assert.Contains(
-            cluster.LogOf(node), line => $"{line.Message}".Contains("Group users forgets idempotency keys", StringComparison.Ordinal)));
+        foreach (var node in cluster.Names)
+        {
+            await Assert.ThrowsAsync<Exceptions.OutcomeUnknownException>(
+                () => cluster[node].StateMachine<int, string>("users").ApplyAsync(10_000, idempotencyKey: "0"));
+        }
     });
 
     [Fact]

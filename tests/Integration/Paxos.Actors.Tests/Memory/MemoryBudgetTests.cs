@@ -38,6 +38,28 @@ public sealed class MemoryBudgetTests
         Assert.Equal(budget.Of(MemoryShare.Logs), limits.LogBytes(groups.Length));
     }
 
+    // In a container with 4 GiB, the heap has 3 GiB.
+    [Theory]
+    [InlineData(1)]
+    [InlineData(16)]
+    [InlineData(256)]
+    public void With_4_GiB_any_group_has_room_for_1000_keys_a_second_and_all_groups_stay_within_the_share(int count)
+    {
+        var settings = Read("memory-bytes = 3GiB");
+        var (budget, groups) = (settings.Buffers.Budget, Groups(count));
+        var memory = new GroupsMemory(settings.Log.Limits, groups);
+        Assert.All(groups, group => Assert.InRange(memory.OfKeys(group, budget).Capacity, 4_000_000, long.MaxValue));
+        var bytes = 0L;
+        foreach (var group in groups.Take(count))
+        {
+            var (resultBytes, capacity) = memory.OfKeys(group, budget);
+            Assert.InRange(capacity, 1_000_000 / groups.Length, long.MaxValue);
+            memory.PublishUserKeys(group, capacity);
+            bytes += resultBytes + (capacity * Protocol.Log.KeyHashes.BytesPerKey);
+        }
+        Assert.InRange(bytes, 1, budget.KeyBytes);
+    }
+
     [Fact]
     public void A_small_node_with_one_group_keeps_its_quota_and_its_idempotency_window()
     {

@@ -32,9 +32,9 @@ public sealed class QuotaSpec
     });
 
     [Fact]
-    public Task A_key_that_is_forgotten_early_is_reported() => VirtualTime.RunAsync(async () =>
+    public Task A_key_that_log_rules_12_forget_early_is_reported() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = Simulated.Create("paxos.log.idempotency-max-bytes = 1000", nodes: 1);
+        await using var cluster = Simulated.Create("paxos.log { idempotency-max-bytes = 1000, newest-rules = 12 }", nodes: 1);
         await cluster.Start("a").ReadyAsync();
         var written = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => cluster["a"].Registers.WriteAsync($"{i}", new byte[1], idempotencyKey: $"{i}")));
         Assert.All(written, each => Assert.True(each.Created));

@@ -113,10 +113,11 @@ internal sealed class RecordedLog(SimulatedCluster cluster, string settings) : I
 
     private static async Task UseKeysAsync(IRegisterStore registers)
     {
-        var first = await registers.WriteAsync("keyed", new byte[400], idempotencyKey: "key 0");
+        // All rules forget a transient key early. From rules 13 on, the other keys stay as hashes.
+        var first = await registers.WriteAsync("keyed", new byte[400], idempotencyKey: "paxos-retry-0");
         for (var i = 1; i <= 5; i++)
             await registers.TransactAsync(WriteAndRead, $"key {i}");
-        Assert.NotEqual(first.Version, (await registers.WriteAsync("keyed", new byte[400], idempotencyKey: "key 0")).Version);
+        Assert.NotEqual(first.Version, (await registers.WriteAsync("keyed", new byte[400], idempotencyKey: "paxos-retry-0")).Version);
     }
 
     // The session of b has a result that is too large to keep, and ends by its timeout. Another session runs too far ahead.

@@ -98,6 +98,21 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
     }
 
     [Fact]
+    public async Task A_retry_with_the_key_of_a_user_gets_504_and_is_not_applied_if_its_result_was_dropped()
+    {
+        await PassOnAsync(Put());
+        await OverwriteAndForgetAsync();
+
+        Assert.Equal((HttpStatusCode.GatewayTimeout, "later"), (await PassOnAsync(Put()), (await Register.ReadAsync())?.Value));
+
+        HttpRequestMessage Put() => new(HttpMethod.Put, $"{node.Url}/v1/registers/k/1")
+        {
+            Content = new StringContent("paid"),
+            Headers = { { RepeatHeaders.IdempotencyKey, "order-17" } },
+        };
+    }
+
+    [Fact]
     public async Task The_next_endpoint_gets_a_renewal_while_the_first_one_still_has_it()
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

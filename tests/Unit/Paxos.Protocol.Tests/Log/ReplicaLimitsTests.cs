@@ -24,7 +24,7 @@ public sealed class ReplicaLimitsTests
     {
         var settings = new LogSettings { IdempotencyMaxBytes = 600 };
         var (rig, copy) = (new ReplicaRig(settings), new ReplicaRig(settings));
-        rig.At(0, Rules, Keyed("k", nonce: 1, afterSlot: 0));
+        rig.At(0, new Command.UseRules(12), Keyed("k", nonce: 1, afterSlot: 0));
         rig.At(1, Keyed("x", nonce: 2, afterSlot: 1), Keyed("y", nonce: 3, afterSlot: 1));
         Assert.Equal(1, rig.Replica.KeyEvictions);
         copy.Restore(rig.Snapshot());

@@ -4,6 +4,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
@@ -20,6 +21,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     private readonly NodeContext node;
     private readonly LogGroup group;
     private readonly LogBoard board;
+    private readonly bool isOfLeases;
     private readonly LogClient client;
     private readonly VersionGate versions;
     private readonly Effects effects = new();
@@ -44,6 +46,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     {
         this.node = node;
         (group, board) = (log, log.Board);
+        isOfLeases = log.Group.ToString() == ServiceGroups.Leases;
         versions = new VersionGate(node, log);
         client = new LogClient(Incarnations.Draw(node.Platform).Number, node.Settings.Log.Clients, node.Settings.Log.Sessions);
     }
@@ -160,12 +163,17 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             Timers.Cancel(CheckVersions.Instance);
     }
 
+    // Only the library calls the group of the leases.
+    private void SubmitKeyed(LogCommand command, string key) => client.SubmitKeyed(
+        lastCall, TransientKeys.Unmark(key), command.Payload, now, effects, command.RepeatedWithinMs, command.Generation, command.Origin,
+        isTransient: board.Rules >= LogRules.LastingKeys && (isOfLeases || TransientKeys.Includes(key)));
+
     private void OnCommand(LogCommand command)
     {
         if (!(command.IsUrgent || HasRoom(command.Done, command.Payload)) || !TryBegin(command.Done))
             return;
         if (command.Key is { } key)
-            client.SubmitKeyed(lastCall, key, command.Payload, now, effects, command.RepeatedWithinMs, command.Generation, command.Origin);
+            SubmitKeyed(command, key);
         else if (command.IsUrgent)
             client.SubmitUrgent(lastCall, command.Payload, now, effects);
         else
@@ -377,6 +385,17 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             case ResultKind.Busy:
                 command.Fail(new NotAppliedException(
                     NotAppliedReason.Overloaded, "Concurrent transactions read too many bytes. Try again, with the same idempotency key."));
+                break;
+            case ResultKind.KeysFull:
+                command.Fail(new NotAppliedException(
+                    NotAppliedReason.Overloaded,
+                    $"Group {group.Group} has reached its capacity of {result.Value} idempotency keys, so it takes no new key until "
+                    + "older ones end. Raise paxos.log.idempotency-capacity, or lower paxos.log.idempotency-keep, on all nodes."));
+                break;
+            case ResultKind.ResultDropped:
+                command.Fail(new OutcomeUnknownException(
+                    "An earlier call with this idempotency key has run, but its result was dropped (paxos.log.idempotency-max-bytes). "
+                    + "This call was not applied, and a retry gets the same answer. Read the state to learn the outcome."));
                 break;
             case ResultKind.TooFarAhead:
                 command.Fail(NotApplied(CallRejection.Overloaded));
