@@ -41,6 +41,8 @@ internal sealed class RecordedShapes
             var (own, recorded) = (machine.Shapes(), records.GetValueOrDefault(machine.Name));
             if (recorded?.LossesIn(own) is [_, ..] losses)
                 throw Refusal(machine.Name, recorded.Version, losses);
+            // Clients are deployed last, so they still write the computed properties that this release has removed.
+            ShapeComparison.KeepComputed(recorded?.Commands, own.Commands);
             if (recorded is not null || own is not { Commands: null, State: null })
                 (release[machine.Name], records[machine.Name]) = (own, recorded?.AfterStart(own) ?? own);
         }

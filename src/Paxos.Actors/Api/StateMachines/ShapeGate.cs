@@ -29,14 +29,10 @@ internal sealed class ShapeGate<TCommand>(string machine, RecordedShapes shapes,
     /// <summary>Refuses a command of a client, whose release may have parts that this member lacks.</summary>
     public string? RefuseOfClient(Value command)
     {
-        if (shapes.Of(machine) is not ({ Commands: { } own } release, var recorded))
+        if (shapes.Of(machine)?.Release.Commands is not { } own)
             return null;
         using var json = JsonDocument.Parse(command.Bytes, Reading);
-        var unknown = UnknownParts.In(json.RootElement, own, options!, onlySet: true);
-        // A client of the last release still writes a computed property that this release has removed.
-        if (unknown.Count > 0 && recorded is { Commands: { } earlier } && recorded.Version <= release.Version)
-            unknown = [.. unknown.IntersectBy(PathsIn(json.RootElement, earlier, onlySet: true), part => part.Path)];
-        return unknown is [var first, ..]
+        return UnknownParts.In(json.RootElement, own, options!, onlySet: true) is [var first, ..]
             ? $"The command sets {Printable(first)}, which this member's release of the state machine '{machine}' does not know. Nothing "
                 + "was applied. Deploy the members before the clients."
             : Refuse(command);

@@ -78,6 +78,22 @@ public sealed class ChangedShapesSpec
     });
 
     [Fact]
+    public Task An_old_client_may_write_a_computed_property_that_later_versions_lack() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(nodes: 1, setup: Release<Box<ComputingLine>>());
+
+        foreach (var version in new[] { 1, 2 })
+        {
+            await DeployAsync(cluster, Versions<Box<Line>>(version));
+            var old = Orders<Box<ComputingLine>>(cluster.StartApp($"old-{version}", setup: Release<Box<ComputingLine>>()));
+            Assert.Equal(version, await old.ApplyAsync(new(new("tea"))));
+        }
+
+        var newer = Orders<Box<NextLine>>(cluster.StartApp(setup: Release<Box<NextLine>>()));
+        await RefusedAsync(() => newer.ApplyAsync(new(new("tea", Note: "green"))), "$.Value.Note");
+    });
+
+    [Fact]
     public Task The_additions_of_a_version_are_recorded_when_it_comes_into_force() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1, setup: First);
@@ -194,6 +210,13 @@ public sealed class ChangedShapesSpec
         Assert.All(parts, part => Assert.Contains(part, refusal.Message, StringComparison.Ordinal));
 
     private sealed record Line(string Item);
+
+    private sealed record ComputingLine(string Item)
+    {
+        public int Letters => Item.Length;
+    }
+
+    private sealed record Box<T>(T Value);
 
     private sealed record NextLine(string Item, string? Note = null);
 

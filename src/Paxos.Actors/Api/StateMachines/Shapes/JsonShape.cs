@@ -12,7 +12,7 @@ internal sealed class JsonShape
     /// <summary>The properties that decoding sets, by their names in JSON.</summary>
     public Dictionary<string, int>? Properties { get; set; }
 
-    /// <summary>The properties that are written, but not read.</summary>
+    /// <summary>The properties that are written, but not read. In a record, also those of earlier releases.</summary>
     public List<string>? Computed { get; set; }
 
     /// <summary>True if decoding keeps unknown properties.</summary>

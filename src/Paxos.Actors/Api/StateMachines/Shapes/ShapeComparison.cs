@@ -29,6 +29,20 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
         return comparison.losses;
     }
 
+    /// <summary>Adds the computed properties of <paramref name="before"/> to the types that have their places in the other shape.</summary>
+    public static void KeepComputed(JsonShape[]? before, JsonShape[]? after)
+    {
+        if (before is null || after is null)
+            return;
+        var comparison = new ShapeComparison(before, after, Scope.Everything);
+        comparison.Compare(0, 0, "");
+        foreach (var (from, to) in comparison.compared.Order())
+        {
+            if (before[from].Computed is { } names)
+                after[to].Computed = [.. names.Union(after[to].Computed ?? [])];
+        }
+    }
+
     private void Compare(int from, int to, string path)
     {
         var (old, next) = (before[from], after[to]);
