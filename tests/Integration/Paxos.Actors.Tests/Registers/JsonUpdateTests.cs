@@ -11,6 +11,8 @@ public sealed class JsonUpdateTests
 {
     private const string Three = "[{'N':1,'x':1},{'N':2,'x':2},{'N':3}]";
     private const string Twins = "[{'N':1,'x':1},{'N':1,'x':2},{'N':3}]";
+    private const string Counters = "{'a':{'N':1,'x':1},'b':{'N':2,'x':2}}";
+    private const string Prices = "{'Now':{'N':1,'Price':1,'x':1},'Last':{'N':2,'Price':2,'x':2}}";
 
     private static readonly Dictionary<string, (Func<string> Update, string Expected)> Kept = new()
     {
@@ -32,6 +34,12 @@ public sealed class JsonUpdateTests
         ["dictionary"] = (
             () => Update<Dictionary<string, Item>>("{'a':{'N':1,'x':1},'A':{'N':2,'x':2}}", _ => new() { ["A"] = new(3) }),
             "{'A':{'N':3,'x':2}}"),
+        ["counters"] = (
+            () => Update<Dictionary<string, Item>>(Counters, _ => new() { ["a"] = new(2), ["b"] = new(3) }),
+            "{'a':{'N':2,'x':1},'b':{'N':3,'x':2}}"),
+        ["neighbors"] = (
+            () => Update<Offers>(Prices, old => new(old.Now with { N = 2 }, old.Last! with { N = 1 })),
+            "{'Now':{'N':2,'Price':1,'x':1},'Last':{'N':1,'Price':2,'x':2}}"),
         ["spelled keys"] = (
             () => Update<Dictionary<DayOfWeek, int>>("{'1':1,'2':2}", _ => new() { [DayOfWeek.Monday] = 5 }), "{'1':5}"),
         ["same subtype"] = (() => Update<Pet>("{'$type':'cat','Lives':9,'x':1}", _ => new Cat(8)), "{'$type':'cat','Lives':8,'x':1}"),
@@ -52,6 +60,10 @@ public sealed class JsonUpdateTests
         ["reordered equal items"] = (() => Update<Item[]>(Twins, old => [old[2], old[1], old[0]]), "$[0].x"),
         ["other subtype"] = (() => Update<Pet>("{'$type':'cat','Lives':9,'x':1}", _ => new Dog()), "$.x"),
         ["moved"] = (() => Update<Dictionary<string, Item>>("{'a':{'N':1,'x':1}}", old => new() { ["b"] = old["a"] }), "$.a.x"),
+        ["swapped"] = (() => Update<Dictionary<string, Item>>(Counters, old => new() { ["a"] = old["b"], ["b"] = old["a"] }), "$.b.x"),
+        ["moved over another"] = (() => Update<Dictionary<string, Item>>(Counters, old => new() { ["b"] = old["a"] }), "$.a.x"),
+        ["shifted"] = (() => Update<Offers>(Prices, old => new(new(3, 3), old.Now)), "$.Now.x"),
+        ["shifted to a free place"] = (() => Update<Offers>("{'Now':{'N':1,'Price':1,'x':1}}", old => new(new(3, 3), old.Now)), "$.Now.x"),
         ["second spelling"] = (() => Update("{'n':1}", _ => new(2), new JsonCodec<Item>()), "$.n"),
     };
 
@@ -80,6 +92,8 @@ public sealed class JsonUpdateTests
     private sealed record Box(Item? Item);
 
     private sealed record Priced(int N, double Price);
+
+    private sealed record Offers(Priced Now, Priced? Last = null);
 
     [JsonDerivedType(typeof(Cat), "cat")]
     [JsonDerivedType(typeof(Dog), "dog")]

@@ -13,12 +13,17 @@ namespace Paxos.Actors.Registers.Json;
 /// <param name="keepsUnwritten">False: drops what a setter or a converter may read, but does not write, such as a former name.</param>
 internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
 {
+    private const string MayHaveMoved = "in a value that the update may have moved";
+
     private readonly ArrayBufferWriter<byte> output = new();
     private readonly List<string> path = ["$"];
 
     // An object that is removed in one place and added in another may have moved, and would arrive without its unknown properties.
     private readonly Dictionary<string, string> removed = [];
     private readonly List<JsonElement> added = [];
+
+    // An object that seems to have changed in its place may be another one, and would get the unknown properties of its predecessor.
+    private readonly List<Part> changed = [];
 
     /// <summary>The path of the first stored property that the type lacks, and that the result has.</summary>
     public string? Unknown { get; private set; }
@@ -31,6 +36,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
         output.Write(text.Span[..StartOf(stored)]);
         Merge(stored, before, after, mapping);
         output.Write(text.Span[EndOf(stored)..]);
+        FindOverwritten();
         if (removed.Count > 0)
             added.ForEach(FindMoved);
         return output.WrittenMemory;
@@ -103,6 +109,8 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
         }
         else if (mapping.TypeOf(before) == mapping.TypeOf(after))
         {
+            if (path.Count > 1 && !AreSame(before, after))
+                changed.Add(new Part(-1, [], PathTo("")[1..], stored, before, after, mapping));
             MergeObject(stored, before, after, mapping.Derived(before));
         }
         else
@@ -251,11 +259,25 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
             removed.TryAdd(Compact(part.Before!.Value), unknown);
     }
 
+    private void FindOverwritten()
+    {
+        var changes = changed.Select(part => (Part: part, Old: Compact(part.Before!.Value), Next: Compact(part.After!.Value))).ToList();
+        var swapped = changes.Select(change => (change.Next, change.Old)).ToHashSet();
+        foreach (var (part, old, next) in changes)
+        {
+            // One value, such as a counter, often reaches the old value of its neighbor. So only a swap counts for it.
+            if (part.Before!.Value.GetPropertyCount() > 1 || swapped.Contains((old, next)))
+                OnRemoved(part);
+        }
+        foreach (var change in changes)
+            Doubt(removed.GetValueOrDefault(change.Next), MayHaveMoved);
+    }
+
     private void FindMoved(JsonElement value)
     {
         if (!IsNested(value))
             return;
-        Doubt(removed.GetValueOrDefault(Compact(value)), "in a value that the update may have moved");
+        Doubt(removed.GetValueOrDefault(Compact(value)), MayHaveMoved);
         var inner = value.ValueKind == JsonValueKind.Array ? value.EnumerateArray() : value.EnumerateObject().Select(each => each.Value);
         foreach (var each in inner)
             FindMoved(each);
