@@ -8,8 +8,8 @@ namespace Paxos.Actors.Registers;
 
 /// <summary>
 /// Encodes values with System.Text.Json, and refuses a value that would not be read back whole. With the default options, it is the default
-/// codec of state machines for all types except strings and bytes, and writes enums as numbers. In a register, it also reads their names,
-/// which the default codec of registers writes.
+/// codec of state machines for all types except strings and bytes, and writes enums as numbers. In a register, it then reads all that the
+/// default codec of registers reads.
 /// </summary>
 /// <example><code>new JsonCodec&lt;(string, int)&gt;(new JsonSerializerOptions { IncludeFields = true })</code></example>
 public sealed class JsonCodec<T> : ICodec<T>
@@ -35,7 +35,7 @@ public sealed class JsonCodec<T> : ICodec<T>
     }
 
     /// <summary>The options with which this codec reads and writes.</summary>
-    internal JsonSerializerOptions Options => IsLenient ? RegisterJson.OptionsOf<T>() : options;
+    internal JsonSerializerOptions Options => options == RegisterJson.Options ? RegisterJson.OptionsOf<T>() : options;
 
     /// <summary>Why some values of the type would not be read back whole, or null.</summary>
     internal string? TypeProblem => new TypeCheck(options).Problem(typeof(T));
@@ -46,8 +46,8 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <summary>The members that JSON cannot read, each with its remedy. A value works as long as they are null.</summary>
     internal IEnumerable<string> UnreadableMembers => new ReadCheck(options).Problems(typeof(T));
 
-    /// <summary>True for the default codec of registers, which reads with <see cref="RegisterJson"/>.</summary>
-    internal bool IsLenient => options == RegisterJson.Options;
+    /// <summary>True for a codec of a register without options of the app. It reads with <see cref="RegisterJson"/>.</summary>
+    internal bool IsLenient => options == RegisterJson.Options || (IsExact && options == JsonSerializerOptions.Default);
 
     /// <summary>A codec with the same bytes that refuses any change of a value, and reads the names of enums.</summary>
     internal JsonCodec<T> InRegister => field ??= new(options) { IsExact = true, Reading = EnumNames.AddedTo(options) };

@@ -72,6 +72,7 @@ public sealed class RegisterJsonTests
         Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<Shop>(named.Span));
         Assert.Equal(shop, JsonSerializer.Deserialize<Shop>(step.Encode(shop).Span));
         Assert.Equal(shop, step.Decode(named));
+        Assert.Equal(shop, step.Decode(Bytes("{'mode':'maintenance','maxItems':'1'}")));
         Assert.Equal(shop, Codecs.ForRegister<Shop>().Decode(step.Encode(shop)));
     }
 
