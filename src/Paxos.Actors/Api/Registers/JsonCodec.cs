@@ -56,7 +56,7 @@ public sealed class JsonCodec<T> : ICodec<T>
 
     private JsonSerializerOptions? Reading { get; init; }
 
-    private JsonSerializerOptions Strict => field ??= new(options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
+    private JsonSerializerOptions Strict => field ??= new(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
 
     private bool IsChecked { get; init; } = true;
 

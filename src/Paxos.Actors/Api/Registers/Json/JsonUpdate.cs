@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Registers.Json;
@@ -21,7 +20,7 @@ internal static class JsonUpdate
             return updated;
         var text = RegisterJson.ToUtf8(old.Value);
         if (before is null)
-            return UnknownIn<T>(text, options) is { } path ? throw Refuse<T>(old, $"{path}, and the old value cannot be encoded") : updated;
+            return codec.UnknownProperty(text) is { } path ? throw Refuse<T>(old, $"{path}, and the old value cannot be encoded") : updated;
 
         var syntax = new JsonDocumentOptions
         {
@@ -59,20 +58,6 @@ internal static class JsonUpdate
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             return null;
-        }
-    }
-
-    private static string? UnknownIn<T>(ReadOnlyMemory<byte> text, JsonSerializerOptions options)
-    {
-        try
-        {
-            var strict = new JsonSerializerOptions(options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
-            JsonSerializer.Deserialize<T>(text.Span, strict);
-            return null;
-        }
-        catch (JsonException e)
-        {
-            return e.Path ?? "$";
         }
     }
 
