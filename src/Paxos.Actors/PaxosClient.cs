@@ -92,8 +92,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
             var (commands, results) = (Codecs.For<TCommand>(), Codecs.For<TResult>());
             if (DefaultCodecs<TCommand, TResult>.Problem is { } problem)
                 throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(name));
-            return new StateMachineClient<TCommand, TResult>(
-                name, machine, warnings.Watch(commands), results, _ => null, warnings.Unreadable);
+            return new StateMachineClient<TCommand, TResult>(name, machine, commands, results, _ => null, warnings.Unreadable);
         }
         return known.Connect(machine, warnings) as IStateMachineClient<TCommand, TResult> ?? throw known.WrongTypes<TCommand, TResult>();
     }

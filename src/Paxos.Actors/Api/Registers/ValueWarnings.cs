@@ -3,7 +3,7 @@ using Akka.Event;
 
 namespace Paxos.Actors.Registers;
 
-/// <summary>Warns once for each type if JSON changes a command or a result of a state machine.</summary>
+/// <summary>Warns once for each type if JSON changes a result of a state machine. Its command is applied by then.</summary>
 internal sealed class ValueWarnings(ILoggingAdapter logger, UnreadableValues skipped)
 {
     private readonly ConcurrentDictionary<Type, bool> changed = new();

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
 
 namespace Paxos.Actors.StateMachines;
 
@@ -17,14 +18,16 @@ internal sealed class MachineCode
 
     private static readonly string[] Mutators =
     [
-        "Add", "Append", "Clear", "Dequeue", "Enqueue", "ExceptWith", "GetOrAdd", "GetValueRef", "Insert", "IntersectWith", "Pop", "Push",
-        "Remove", "set_", "SymmetricExceptWith", "TryAdd", "TryDequeue", "TryPop", "TryRemove", "TryTake", "TryUpdate", "UnionWith",
+        "Add", "Append", "Clear", "Dequeue", "Enqueue", "ExceptWith", "GetOrAdd", "GetValueRef", "Insert", "IntersectWith", "Next", "Pop",
+        "Push", "Remove", "set_", "Shuffle", "SymmetricExceptWith", "TryAdd", "TryDequeue", "TryPop", "TryRemove", "TryTake", "TryUpdate",
+        "UnionWith",
     ];
 
     private readonly Type[] classes;
     private readonly HashSet<Assembly> assemblies;
     private readonly HashSet<(Module, int)> used = [];
     private readonly HashSet<(Module, int)> assigned = [];
+    private readonly HashSet<(Module, int)> exposed = [];
     private readonly HashSet<Type> changed = [];
     private bool changesArrays;
 
@@ -43,10 +46,24 @@ internal sealed class MachineCode
     public bool Assigns(FieldInfo field) => assigned.Contains(KeyOf(field));
 
     /// <summary>True if the code uses the field, and changes an object of a type that the field leads to.</summary>
-    public bool ChangesContentOf(FieldInfo field) => Uses(field) && Mutability.PartsOf(field.FieldType).Any(part =>
+    public bool ChangesContentOf(FieldInfo field) => Uses(field) && Mutability.PartsOf(field.FieldType).Any(Changes);
+
+    /// <summary>True for a collection that the code only reads, even if it changes others of that type.</summary>
+    /// <remarks>An optimized build may give another answer, so no command's effect may depend on it.</remarks>
+    public bool IsLookupTable(FieldInfo field) => (field.FieldType.IsArray || Mutability.IsCollection(field.FieldType))
+        && !exposed.Contains(KeyOf(field)) && !Mutability.PartsOf(field.FieldType).Skip(1).Any(Changes);
+
+    private bool Changes(Type part) =>
         part.IsArray ? changesArrays
         : Mutability.IsCollection(part) ? changed.Any(type => type.IsAssignableFrom(part))
-        : Mutability.FieldsOf(part).Any(Assigns));
+        : Mutability.FieldsOf(part).Any(Assigns);
+
+    // Returns the field behind the getter of an automatic property.
+    private static FieldInfo? FieldOf(MemberInfo? member) =>
+        member is MethodInfo { IsVirtual: false, Name: ['g', 'e', 't', '_', .. var name] }
+        && member.IsDefined(typeof(CompilerGeneratedAttribute))
+            ? member.DeclaringType!.GetField($"<{name}>k__BackingField", Methods | BindingFlags.Static)
+            : null;
 
     private static (Module, int) KeyOf(MemberInfo member) => (member.Module, member.MetadataToken);
 
@@ -62,20 +79,26 @@ internal sealed class MachineCode
         changesArrays |= instructions.Exists(each => each.Code == OpCodes.Ldelema)
             || (instructions.Exists(each => each.Code.Name!.StartsWith("stelem", StringComparison.Ordinal))
                 && !instructions.Exists(each => each.Code == OpCodes.Newarr));
-        foreach (var (code, operand) in instructions)
+        foreach (var (at, (code, operand)) in instructions.Index())
         {
-            if (operand is FieldInfo field)
-                Note(code, field);
+            if ((operand as FieldInfo ?? FieldOf(operand)) is { } field)
+            {
+                used.Add(KeyOf(field));
+                if (!OperandUse.OnlyReads(instructions, at))
+                    exposed.Add(KeyOf(field));
+                var isWritten = code == OpCodes.Stfld || code == OpCodes.Stsfld
+                    || ((code == OpCodes.Ldflda || code == OpCodes.Ldsflda) && OperandUse.Writes(instructions, at));
+                if (isWritten && !field.IsInitOnly)
+                    assigned.Add(KeyOf(field));
+            }
             else if (operand is MethodInfo callee)
+            {
                 Note(callee);
+            }
         }
-    }
-
-    private void Note(OpCode code, FieldInfo field)
-    {
-        used.Add(KeyOf(field));
-        if (!field.IsInitOnly && (code == OpCodes.Stfld || code == OpCodes.Stsfld))
-            assigned.Add(KeyOf(field));
+        // The body of an iterator is in a class of its own.
+        if (method.GetCustomAttribute<StateMachineAttribute>()?.StateMachineType.GetMethod("MoveNext", Methods) is { } body)
+            Follow(body);
     }
 
     private void Note(MethodInfo callee)

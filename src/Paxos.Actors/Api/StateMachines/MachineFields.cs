@@ -23,15 +23,15 @@ internal sealed class MachineFields
         var restoring = new MachineCode(machine, "Restore");
         var hashing = new MachineCode(machine, $"get_{nameof(IHashedMachine.StateHash)}");
         RestoresMutableData = fields.Any(field => restoring.Uses(field) && applying.ChangesContentOf(field)
-            && !field.FieldType.IsValueType && !IsInjected(field));
+            && !field.FieldType.IsValueType && !IsInjected(field) && !IsIgnored(field));
         // Such a machine may save its fields in ways that its code does not show.
         var hasOwnSnapshots = machine.GetMethod("Restore", [typeof(Stream)]) is { } restore && Mutability.IsOfApp(restore.DeclaringType!)
             && !restoring.Uses(typeof(StateMachine<,,>).GetMethod("Restore")!);
         unsaved = hasOwnSnapshots ? [] :
         [
             .. from field in fields.Concat(Mutability.ClassesOf(machine).SelectMany(type => type.GetFields(Statics)))
-               where (applying.Assigns(field) || applying.ChangesContentOf(field)) && !restoring.Uses(field)
-               where !IsHash(field) && !IsIgnored(field)
+               where applying.Assigns(field) || (applying.ChangesContentOf(field) && !applying.IsLookupTable(field))
+               where !restoring.Uses(field) && !IsHash(field) && !IsIgnored(field)
                select (field, applying.Assigns(field)),
         ];
 
@@ -40,7 +40,7 @@ internal sealed class MachineFields
             && (field.FieldType == typeof(ulong) || field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase)));
     }
 
-    /// <summary>True if the machine's own <c>Restore</c> fills an object that its commands change in place.</summary>
+    /// <summary>True if the machine's <c>Restore</c> fills an object that commands change in place, and that is no cache.</summary>
     public bool RestoresMutableData { get; }
 
     /// <summary>The number of values that <see cref="Save"/> stores.</summary>

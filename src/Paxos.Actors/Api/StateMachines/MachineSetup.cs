@@ -96,13 +96,12 @@ internal sealed class MachineSetup<TCommand, TResult>(
         };
         var gate = new ShapeGate<TCommand>(Name, shapes, commands, rules.VersionOf);
         var calls = new LogCalls(group, settings, clock);
-        var client = new ReplicatedMachine<TCommand, TResult>(
-            Name, calls, rules, warnings.Watch(commands), results, warnings.Unreadable, gate.Refuse);
+        var client = new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, commands, results, warnings.Unreadable, gate.Refuse);
         return new HostedMachine(group, client, command => rules.Refuse(command) ?? gate.RefuseOfClient(command)) { Spare = rules };
     }
 
     public override object Connect(IMachineCalls calls, ValueWarnings warnings) =>
-        new StateMachineClient<TCommand, TResult>(Name, calls, warnings.Watch(commands), results, NewMachine().Refuse, warnings.Unreadable);
+        new StateMachineClient<TCommand, TResult>(Name, calls, commands, results, NewMachine().Refuse, warnings.Unreadable);
 
     public override ShapeRecord Shapes()
     {

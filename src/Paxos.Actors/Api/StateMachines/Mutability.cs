@@ -15,10 +15,11 @@ internal static class Mutability
     public static bool Holds(Type type) => PartsOf(type).Any(part =>
         part.IsArray || IsCollection(part) || (!part.IsValueType && FieldsOf(part).Any(field => !field.IsInitOnly)));
 
-    /// <summary>True for a mutable collection of .NET, and for its interfaces and subclasses.</summary>
+    /// <summary>True for a mutable collection of .NET, for its interfaces and subclasses, and for a Random.</summary>
     public static bool IsCollection(Type type) => IsOfApp(type)
         ? type.BaseType is { } parent && IsCollection(parent)
-        : type == typeof(StringBuilder) || type.IsAssignableTo(typeof(JsonNode)) || type.Name == typeof(PriorityQueue<,>).Name
+        : type == typeof(StringBuilder) || type == typeof(Random) || type.IsAssignableTo(typeof(JsonNode))
+            || type.Name == typeof(PriorityQueue<,>).Name
             || (type.IsAssignableTo(typeof(IEnumerable)) && !type.IsValueType && type != typeof(string)
                 && !((string[])["Immutable", "Frozen", "ReadOnly", "IEnumerable"]).Any(type.Name.Contains));
 

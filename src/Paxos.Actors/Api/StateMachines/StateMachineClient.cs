@@ -123,14 +123,16 @@ internal class StateMachineClient<TCommand, TResult>(
         return refuseWrite?.Invoke(encoded) is { } refusal ? throw new ArgumentException(refusal, nameof(command)) : encoded;
     }
 
-    /// <exception cref="ArgumentException">The command cannot be encoded, is too large, or makes no sense.</exception>
+    /// <exception cref="ArgumentException">The command cannot be encoded exactly, is too large, or makes no sense.</exception>
     private Value Encode(TCommand command)
     {
         ArgumentNullException.ThrowIfNull(command);
         ReadOnlyMemory<byte> bytes;
         try
         {
-            bytes = commands.Encode(command);
+            bytes = commands is JsonCodec<TCommand> json
+                ? json.Encode(command, onChange: static change => throw new ArgumentException(change))
+                : commands.Encode(command);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

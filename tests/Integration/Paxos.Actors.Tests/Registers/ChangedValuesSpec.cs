@@ -105,7 +105,7 @@ public sealed class ChangedValuesSpec
     [Theory]
     [InlineData("a")]
     [InlineData("app")]
-    public Task A_register_refuses_a_changed_value_and_commands_and_results_warn_once(string caller) => VirtualTime.RunAsync(async () =>
+    public Task A_changed_value_or_command_is_refused_and_a_result_warns_once(string caller) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1, setup: PaxosSetup.Empty.WithMachine("tags", () => new Tags()));
         IPaxos paxos = caller == "a" ? cluster["a"] : cluster.StartApp();
@@ -114,10 +114,13 @@ public sealed class ChangedValuesSpec
         {
             var refusal = await Assert.ThrowsAsync<ArgumentException>(() => paxos.Register<Cart>("cart").WriteAsync(new Cart().Add("tea")));
             Assert.Contains("Cart.lines", refusal.Message);
-            await paxos.StateMachine<Box<object>, HashSet<string>>("tags").ApplyAsync(new(1));
+            var tags = paxos.StateMachine<Box<object>, HashSet<string>>("tags");
+            await using var session = await tags.OpenSessionAsync(TimeSpan.FromSeconds(10));
+            foreach (var call in new[] { tags.ApplyAsync(new(1)), tags.QueryAsync(new(1)), session.ApplyAsync(new(1)) })
+                Assert.Contains("Box.Item back as a JsonElement", (await Assert.ThrowsAsync<ArgumentException>(() => call)).Message);
+            await tags.ApplyAsync(new(JsonSerializer.SerializeToElement(1)));
         }
 
-        Assert.Single(cluster.LogOf(caller), entry => $"{entry.Message}".Contains("Box.Item back as a JsonElement"));
         Assert.Single(cluster.LogOf("a"), entry => $"{entry.Message}".Contains("comparer of HashSet"));
     });
 

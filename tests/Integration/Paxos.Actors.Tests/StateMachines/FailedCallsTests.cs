@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol;
@@ -106,6 +107,16 @@ public sealed class FailedCallsTests
         Assert.Equal([1], machine.Index);
     }
 
+    [Fact]
+    public void A_cache_that_Restore_clears_does_not_keep_a_change()
+    {
+        var machine = new Caching();
+
+        var (replica, _) = Run(machine, rules: 13, Failing);
+
+        Assert.Equal((1, 0), (replica.Failures.Count, machine.State));
+    }
+
     private static (Replica Replica, int Notified) Run(StateMachine<int, int> machine, ulong rules, params Command[] commands)
     {
         var adapter = new MachineAdapter<int, int>(machine, Codecs.For<int>(), Codecs.For<int>());
@@ -152,6 +163,24 @@ public sealed class FailedCallsTests
             Size++;
             Notify("topic", 1);
             return new InvalidOperationException(callback);
+        }
+    }
+
+    private sealed class Caching() : StateMachine<int, int, int>(0)
+    {
+        [JsonIgnore]
+        private readonly Dictionary<int, int> squares = [];
+
+        public override int Apply(int command, in Context context)
+        {
+            State += squares[command] = command * command;
+            throw new InvalidOperationException();
+        }
+
+        public override void Restore(Stream snapshot)
+        {
+            base.Restore(snapshot);
+            squares.Clear();
         }
     }
 

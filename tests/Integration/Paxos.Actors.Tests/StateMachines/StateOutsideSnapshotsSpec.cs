@@ -32,6 +32,11 @@ public sealed class StateOutsideSnapshotsSpec
         ["sessions"] = () => new WithSessions(),
         ["forgotten"] = () => new WithWrappedSnapshots(),
         ["versions"] = () => new Versioned(),
+        ["calls"] = () => new WithReference(),
+        ["totals"] = () => new WithTuple(),
+        ["queued"] = () => new WithIterator(),
+        ["dice"] = () => new WithRandom(),
+        ["Aliased"] = () => new WithAlias(),
     };
 
     private static Dictionary<string, Func<Machine>> LegalMachines => new()
@@ -40,6 +45,7 @@ public sealed class StateOutsideSnapshotsSpec
         ["a list that the app shares"] = () => new WithList(Shared),
         ["a cached hash and an ignored cache"] = () => new Caching(),
         ["its own snapshots"] = () => new WithOwnSnapshots(),
+        ["tables with the types of collections that commands change"] = () => new WithTables(),
     };
 
     [Theory]
@@ -194,6 +200,69 @@ public sealed class StateOutsideSnapshotsSpec
         private int versions;
 
         protected override int Run(int command) => versions++;
+    }
+
+    private sealed class WithReference : Machine
+    {
+        private int calls;
+
+        protected override int Run(int command) => Interlocked.Add(ref calls, command);
+    }
+
+    private sealed class WithTuple : Machine
+    {
+        private (int Count, int Sum) totals = (0, 0);
+
+        protected override int Run(int command) => totals.Sum += command;
+    }
+
+    private sealed class WithIterator : Machine
+    {
+        private readonly Queue<int> queued = [];
+
+        protected override int Run(int command) => Enqueue(command).Sum();
+
+        private IEnumerable<int> Enqueue(int command)
+        {
+            queued.Enqueue(command);
+            yield return queued.Count;
+        }
+    }
+
+    private sealed class WithRandom : Machine
+    {
+        private readonly Random dice = new(1);
+
+        protected override int Run(int command) => State += dice.Next(6);
+    }
+
+    private sealed class WithAlias : Machine
+    {
+        private List<int> Aliased { get; } = [];
+
+        protected override int Run(int command)
+        {
+            var list = Aliased;
+            list.Add(Aliased.Count);
+            return list.Count;
+        }
+    }
+
+    private sealed class WithTables : Machine
+    {
+        private static readonly int[] Steps = [1, 2];
+        private readonly Dictionary<int, int> prices = new() { [1] = 2 };
+
+        public int? Limit { get; set; }
+
+        private List<int> Allowed { get; } = [1];
+
+        protected override int Run(int command)
+        {
+            var bill = new Dictionary<int, int> { [command] = prices[Math.Abs(command) + 1] };
+            var lines = new List<int> { Steps[command].CompareTo(Limit ?? 0), Steps.Length };
+            return State += Allowed.Contains(command) && Steps.Contains(command) ? bill.Count + lines.Count : Allowed.Sum();
+        }
     }
 
     private sealed class Configured(Meter meter, ILoggingAdapter log) : Machine, IVersionedMachine<int>
