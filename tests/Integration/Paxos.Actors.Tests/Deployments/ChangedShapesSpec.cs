@@ -82,7 +82,7 @@ public sealed class ChangedShapesSpec
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1, setup: Release<Box<ComputingLine>>());
 
-        foreach (var version in new[] { 1, 2 })
+        foreach (var version in (int[])[1, 2])
         {
             await DeployAsync(cluster, Versions<Box<Line>>(version));
             var old = Orders<Box<ComputingLine>>(cluster.StartApp($"old-{version}", setup: Release<Box<ComputingLine>>()));

@@ -4,7 +4,6 @@ using System.Text.Json.Serialization;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.StateMachines;
-using Paxos.Actors.Tests.Deployments;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 

@@ -6,7 +6,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Registers.Json;
 using Paxos.Actors.StateMachines;
-using Paxos.Actors.Tests.Deployments;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 

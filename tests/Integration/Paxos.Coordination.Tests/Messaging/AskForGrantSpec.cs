@@ -2,7 +2,6 @@ using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
 using Paxos.Coordination.Messaging;
-using Paxos.TestKit.Clusters;
 using static Paxos.Coordination.Tests.GatewayApp;
 
 namespace Paxos.Coordination.Tests;
