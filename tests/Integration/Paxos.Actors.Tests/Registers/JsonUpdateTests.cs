@@ -64,7 +64,7 @@ public sealed class JsonUpdateTests
         ["moved over another"] = (() => Update<Dictionary<string, Item>>(Counters, old => new() { ["b"] = old["a"] }), "$.a.x"),
         ["shifted"] = (() => Update<Offers>(Prices, old => new(new(3, 3), old.Now)), "$.Now.x"),
         ["shifted to a free place"] = (() => Update<Offers>("{'Now':{'N':1,'Price':1,'x':1}}", old => new(new(3, 3), old.Now)), "$.Now.x"),
-        ["second spelling"] = (() => Update("{'n':1}", _ => new(2), new JsonCodec<Item>()), "$.n"),
+        ["second spelling"] = (() => Update("{'n':1}", _ => new(2), new JsonCodec<Item>(new())), "$.n"),
     };
 
     public static TheoryData<string> KeptNames => [.. Kept.Keys];

@@ -101,9 +101,9 @@ public sealed class StoredJsonSpec
     });
 
     [Fact]
-    public Task A_codec_that_the_app_passes_stays_strict() => RunAsync(async (_, paxos) =>
+    public Task A_codec_with_options_of_the_app_follows_them() => RunAsync(async (_, paxos) =>
     {
-        var (text, strict) = (paxos.Register<string>("key"), paxos.Register("key", new JsonCodec<Point>()));
+        var (text, strict) = (paxos.Register<string>("key"), paxos.Register("key", new JsonCodec<Point>(new())));
         foreach (var stored in (string[])["\uFEFF{}", "{} // none", """{"X":1,}"""])
         {
             await text.WriteAsync(stored);

@@ -10,7 +10,7 @@ public sealed class ResumeSpec
 {
     private const int Ample = 10_000;
     private const int Scant = 12;
-    private const int MaxSeeds = 10;
+    private const int MaxSeeds = 40;
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
 
