@@ -10,19 +10,16 @@ internal static class ExitCode
     /// <summary>The user's input is wrong. Nothing was tried.</summary>
     public const int Usage = 2;
 
-    /// <summary>No node has served a read. So <see cref="Refused"/> from a read always is an answer, such as a missing key.</summary>
+    /// <summary>No node has served a read or a lock. So <see cref="Refused"/> from a read is an answer, such as a missing key.</summary>
     public const int NotServed = 2;
 
     /// <summary>The operation may have happened.</summary>
     public const int Unknown = 3;
 
-    /// <summary>A comparison of the transaction did not hold, so its other branch was applied.</summary>
-    public const int ElseBranch = 4;
+    /// <summary>A condition of a write did not hold, or another value was decided. No failure has this code.</summary>
+    public const int ConditionFalse = 4;
 
-    /// <summary>With --detailed-exit-codes: the command was served, and its condition did not hold.</summary>
-    public const int ConditionFalse = ElseBranch;
-
-    /// <summary>The lock was not acquired in time, so the command was not started. The program <c>timeout</c> has the same code.</summary>
+    /// <summary>Another process held the lock, so the command was not started. The program <c>timeout</c> has the same code.</summary>
     public const int NotAcquired = 124;
 
     /// <summary>Nothing was decided in time.</summary>

@@ -29,7 +29,8 @@ public sealed class CommandLineFuzzTests
             (["torture"], ["--replay", "no-such-file.json"]),
             (["check"], ["--acceptors", "9"]),
             (["scenario"], ["no-such-scenario"]),
-            .. ((string[])["decide", "get", "set", "cas", "delete", "watch", "status", "members", "bench", "lock"]).Select(command => (new[] { command }, new[] { "--endpoints", nobody })),
+            .. ((string[])["decide", "get", "set", "cas", "delete", "watch", "status", "members", "bench"]).Select(command => (new[] { command }, new[] { "--endpoints", nobody })),
+            (["lock", "--endpoints", nobody], []),
             (["leader", "transfer"], ["--endpoints", nobody]),
             (["zookeeper", "import"], ["--endpoints", nobody]),
         ];

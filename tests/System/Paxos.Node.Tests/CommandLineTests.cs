@@ -255,7 +255,7 @@ public sealed class CommandLineTests
     {
         var nobody = $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
 
-        var run = await CommandLineRun.Of([.. command, "--endpoints", nobody]);
+        var run = await CommandLineRun.Of(["--endpoints", nobody, .. command]);
 
         Assert.Equal(2, run.ExitCode);
         Assert.Contains("none of --endpoints could be reached", run.Error);

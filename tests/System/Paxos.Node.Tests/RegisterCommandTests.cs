@@ -16,7 +16,7 @@ public sealed class RegisterCommandTests : TwoServers
         await ExpectAsync(0, "1\ngrün", "get", "t-shirt/color", "--version");
         await ExpectAsync(0, "", "delete", "t-shirt/color");
         await ExpectAsync(1, "", "get", "t-shirt/color");
-        await ExpectAsync(1, "", "delete", "t-shirt/color");
+        await ExpectAsync(4, "", "delete", "t-shirt/color");
     }
 
     [Fact]
@@ -24,13 +24,13 @@ public sealed class RegisterCommandTests : TwoServers
     {
         await ExpectAsync(0, "1", "set", "color", "blue", "--if-absent");
 
-        Assert.Contains("'color' has the version 1", await ExpectAsync(1, "", "set", "color", "red", "--if-absent"));
-        Assert.Contains("'color' has the version 1", await ExpectAsync(1, "", "cas", "color", "7", "red"));
-        Assert.Contains("'color' has the version 1", await ExpectAsync(1, "", "delete", "color", "--if-version", "7"));
+        Assert.Contains("'color' has the version 1", await ExpectAsync(4, "", "set", "color", "red", "--if-absent"));
+        Assert.Contains("'color' has the version 1", await ExpectAsync(4, "", "cas", "color", "7", "red"));
+        Assert.Contains("'color' has the version 1", await ExpectAsync(4, "", "delete", "color", "--if-version", "7"));
         await ExpectAsync(0, "2", "cas", "color", "1", "red");
         await ExpectAsync(0, "3", "set", "color", "green", "--if-version", "2");
         await ExpectAsync(0, "", "delete", "color", "--if-version", "3");
-        Assert.Contains("nothing is at 'color'", await ExpectAsync(1, "", "cas", "color", "3", "red"));
+        Assert.Contains("nothing is at 'color'", await ExpectAsync(4, "", "cas", "color", "3", "red"));
     }
 
     [Fact]

@@ -58,12 +58,8 @@ internal abstract record Answer
 
     public sealed record Listed(UsersDocument Users) : Settled;
 
-    /// <summary>The request is invalid for every node, or the user may not send it.</summary>
-    public sealed record Invalid(string Detail, int Code = ExitCode.Usage) : Unsettled(Detail)
-    {
-        /// <summary>True if the request was valid, but a later holder's fencing token has overtaken it.</summary>
-        public bool IsConditionFalse { get; init; }
-    }
+    /// <summary>Every node would refuse the request, because it is invalid, forbidden, or has a stale fencing token.</summary>
+    public sealed record Invalid(string Detail, int Code = ExitCode.Usage) : Unsettled(Detail);
 
     /// <summary>This node certainly did nothing. Another node may accept the request.</summary>
     public sealed record Refused(string Detail) : Unsettled(Detail);

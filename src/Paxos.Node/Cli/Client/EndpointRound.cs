@@ -4,11 +4,7 @@ namespace Paxos.Node.Client;
 /// <param name="Answer">Null: no node settled the request.</param>
 /// <param name="Endpoint">The node that settled the request or called it invalid.</param>
 /// <param name="Said">A line for each endpoint that did not settle the request.</param>
-internal sealed record Outcome(int ExitCode, Answer.Settled? Answer, Uri? Endpoint, IReadOnlyList<string> Said)
-{
-    /// <inheritdoc cref="Client.Answer.Invalid.IsConditionFalse"/>
-    public bool IsConditionFalse { get; init; }
-}
+internal sealed record Outcome(int ExitCode, Answer.Settled? Answer, Uri? Endpoint, IReadOnlyList<string> Said);
 
 /// <summary>
 /// Sends a request to one endpoint after another until one settles it. If the outcome is unknown, the next node gets the request too, so it
@@ -49,10 +45,7 @@ internal static class EndpointRound
                 case Answer.Settled settled:
                     return new Outcome(ExitCode.Done, settled, endpoint, said);
                 case Answer.Invalid invalid when code != ExitCode.Unknown || isRead:
-                    return new Outcome(invalid.Code, null, endpoint, [Line(endpoint, invalid.Detail)])
-                    {
-                        IsConditionFalse = invalid.IsConditionFalse,
-                    };
+                    return new Outcome(invalid.Code, null, endpoint, [Line(endpoint, invalid.Detail)]);
                 // An earlier endpoint may have executed the request. A usage error would wrongly say that nothing was done.
                 case Answer.Invalid invalid:
                     said.Add(Line(endpoint, invalid.Detail));

@@ -230,7 +230,7 @@ internal sealed class NodeClient : IDisposable
             >= 500 => new Answer.Unknown(problem.Detail),
             _ when problem.Type is Problem.NotDecided => new Answer.Absent(),
             _ when problem.Type is Problem.Retired or Problem.RetirementRefused => new Answer.Invalid(problem.Detail, ExitCode.Refused),
-            _ when problem.Type is Problem.StaleToken => new Answer.Invalid(problem.Detail, ExitCode.Refused) { IsConditionFalse = true },
+            _ when problem.Type is Problem.StaleToken => new Answer.Invalid(problem.Detail, ExitCode.ConditionFalse),
             _ when problem.Type is Problem.SessionEnded => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             401 or 403 => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             _ => new Answer.Invalid(problem.Detail),

@@ -10,6 +10,9 @@ internal sealed record TokenReport(string Name, string Token);
 
 internal sealed record CountReport(long Count);
 
+/// <param name="Keys">Only the first ones.</param>
+internal sealed record DeletePreviewReport(long Count, IReadOnlyList<string> Keys);
+
 /// <param name="Problem">Why the node does not serve, or null.</param>
 internal sealed record HealthReport(string Endpoint, bool Serves, string? Problem);
 

@@ -18,15 +18,12 @@ internal sealed record ClientRun(
     /// <inheritdoc cref="NodeClient.Cluster"/>
     public string? Cluster { get; init; }
 
-    public bool HasDetailedExitCodes { get; init; }
+    /// <summary>True if the user has named no endpoints, so they are those that <c>paxos up</c> may have.</summary>
+    public bool HasDefaultEndpoints { get; init; }
 
     public TextWriter Output => Terminal.Output;
 
     public TextWriter Error => Terminal.Error;
-
-    /// <summary>Returns the exit code for a command that was served, and whose condition did not hold.</summary>
-    /// <param name="usual">The code without --detailed-exit-codes.</param>
-    public int ConditionFalse(int usual) => HasDetailedExitCodes ? ExitCode.ConditionFalse : usual;
 
     public NodeClient Connect() => new(Tls, Token) { Cluster = Cluster };
 
@@ -88,6 +85,7 @@ internal sealed record ClientRun(
         await Error.WriteLineAsync($"{Name}: " + outcome.ExitCode switch
         {
             ExitCode.Unknown => unknown,
+            ExitCode.ConditionFalse => "a condition does not hold, so nothing was written:",
             ExitCode.Refused when outcome.Endpoint is not null => "the node refused the request:",
             ExitCode.Refused => refused,
             _ when outcome.Endpoint is not null => "the request is invalid:",
@@ -95,7 +93,7 @@ internal sealed record ClientRun(
         });
         foreach (var line in outcome.Said)
             await Error.WriteLineAsync(Printable.Line(line));
-        return outcome.IsConditionFalse ? ConditionFalse(outcome.ExitCode) : outcome.ExitCode;
+        return outcome.ExitCode;
     }
 }
 

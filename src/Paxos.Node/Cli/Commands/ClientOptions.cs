@@ -31,12 +31,7 @@ internal sealed class ClientOptions
         HelpName = "FILE",
     };
 
-    private readonly Option<bool> detailed = new("--detailed-exit-codes")
-    {
-        Description = "Exit with 4 if the command's condition does not hold, such as --if-absent. No failure has that code",
-    };
-
-    public IReadOnlyList<Option> All => [endpoints, cluster, .. tls.All, tokenFile, detailed];
+    public IReadOnlyList<Option> All => [endpoints, cluster, .. tls.All, tokenFile];
 
     /// <param name="name">The name of the command, for messages.</param>
     /// <exception cref="UsageException">An option is wrong.</exception>
@@ -53,7 +48,7 @@ internal sealed class ClientOptions
         return new ClientRun(name, addresses, json, files, token, terminal)
         {
             Cluster = Cluster(parsed, variables),
-            HasDetailedExitCodes = parsed.GetValue(detailed),
+            HasDefaultEndpoints = source == endpoints.Name && parsed.GetValue(endpoints) is null,
         };
     }
 

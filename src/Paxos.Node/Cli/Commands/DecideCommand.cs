@@ -58,7 +58,7 @@ internal static class DecideCommand
             if (!decided.Mine)
                 await run.Error.WriteLineAsync($"(another value had been decided for '{name}' before: yours was not taken)");
         }
-        return decided.Mine ? ExitCode.Done : run.ConditionFalse(ExitCode.Done);
+        return decided.Mine ? ExitCode.Done : ExitCode.ConditionFalse;
     }
 
     // Returns null if nothing is piped. A script may mean the dash itself, and an empty value is invalid anyway.

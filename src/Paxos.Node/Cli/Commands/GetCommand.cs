@@ -55,7 +55,7 @@ internal static class GetCommand
         if (outcome.Answer is Answer.Absent)
         {
             await run.Error.WriteLineAsync($"{run.Name}: nothing is at '{key}'.");
-            return run.ConditionFalse(ExitCode.Refused);
+            return ExitCode.Refused;
         }
         if (outcome.Answer is not Answer.Found found)
             return await FailAsync(run, outcome);

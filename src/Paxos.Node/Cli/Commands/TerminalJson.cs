@@ -22,6 +22,7 @@ namespace Paxos.Node.Commands;
 [JsonSerializable(typeof(ImportReport))]
 [JsonSerializable(typeof(TokenReport))]
 [JsonSerializable(typeof(CountReport))]
+[JsonSerializable(typeof(DeletePreviewReport))]
 [JsonSerializable(typeof(HealthReport[]))]
 [JsonSerializable(typeof(BackupReport))]
 [JsonSerializable(typeof(UsersDocument))]

@@ -25,7 +25,7 @@ internal static class TransactionCommand
                 var request = new JsonRequest<RegisterTransactionResult>(
                     HttpMethod.Post, MultiKeyRoutes.Transactions, Json.Http.RegisterTransactionResult, RegisterClient.NewIdempotencyKey(), body);
                 var (code, result) = await run.AskAsync(request, result => Lines(transaction, result), ct);
-                return result is { Succeeded: false } ? ExitCode.ElseBranch : code;
+                return result is { Succeeded: false } ? ExitCode.ConditionFalse : code;
             });
     }
 

@@ -47,7 +47,7 @@ internal static class WaitCommand
                 return ExitCode.Done;
             case Answer.Absent:
                 await run.Error.WriteLineAsync(Printable.Line($"{run.Name}: nothing is decided for '{name}' yet."));
-                return run.ConditionFalse(ExitCode.NotDecided);
+                return ExitCode.NotDecided;
             default:
                 return await run.FailReadAsync(outcome, "no node could tell whether the name is decided:", "no node could wait:");
         }

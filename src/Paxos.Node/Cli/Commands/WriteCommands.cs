@@ -53,31 +53,41 @@ internal static class WriteCommands
         var prefix = RegisterArguments.Prefix("Delete all registers whose keys begin with P, and print their number");
         var all = new Option<bool>("--all") { Description = "Allow the empty prefix, which deletes all registers" };
         var tokens = new Option<bool>("--tokens-only") { Description = "With --prefix: forget the fencing tokens of these keys, and keep the registers" };
+        var dryRun = new Option<bool>("--dry-run")
+        {
+            Description = "With --prefix: delete nothing, and print the number of registers and the first keys",
+        };
         var (ifVersion, fence) = (RegisterArguments.IfVersion(), RegisterArguments.Fence());
         return ClientCommand.Create(
             "delete",
             "Delete a register, or all registers with a prefix",
-            [key, prefix, all, tokens, ifVersion, fence],
+            [key, prefix, all, tokens, dryRun, ifVersion, fence],
             (parsed, run, ct) =>
             {
                 if (parsed.GetResult(prefix) is null && parsed.GetValue(key) is null)
                     throw new UsageException("KEY is missing. For many registers, write --prefix P, or --prefix \"\" --all.");
                 var (what, isPrefix) = RegisterArguments.KeyOrPrefix(parsed, key, prefix);
-                Option[] excluded = isPrefix ? [ifVersion, fence] : [all, tokens];
+                Option[] excluded = isPrefix ? [ifVersion, fence] : [all, tokens, dryRun];
                 if (excluded.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } wrong)
                     throw new UsageException($"{wrong.Name} {(isPrefix ? "is for one key, and excludes" : "needs")} --prefix.");
                 if (isPrefix)
-                    return DeletePrefixAsync(run, parsed.GetValue(tokens) ? MultiKeyRoutes.Fences : RegisterRoutes.All, what, parsed.GetValue(all), ct);
+                    return DeletePrefixAsync(run, what, parsed.GetValue(all), parsed.GetValue(tokens), parsed.GetValue(dryRun), ct);
                 var options = OptionsOf(ConditionOf(parsed.GetValue(ifVersion), ifAbsent: false), parsed.GetValue(fence));
                 return SendAsync(run, what, (client, endpoint, token) => client.DeleteAsync(endpoint, what, options, token), ct);
             });
     }
 
-    private static async Task<int> DeletePrefixAsync(ClientRun run, string path, string prefix, bool isAll, CancellationToken ct)
+    private static async Task<int> DeletePrefixAsync(
+        ClientRun run, string prefix, bool isAll, bool isTokensOnly, bool isDryRun, CancellationToken ct)
     {
         if (prefix.Length == 0 && !isAll)
             throw new UsageException("the empty prefix would delete everything. Add --all if you mean that.");
         ArgumentText.Value("--prefix", prefix, InstanceName.MaxBytes);
+        if (isDryRun && isTokensOnly)
+            throw new UsageException("--dry-run lists registers, so it excludes --tokens-only.");
+        if (isDryRun)
+            return await DeletePreview.PrintAsync(run, prefix, ct);
+        var path = isTokensOnly ? MultiKeyRoutes.Fences : RegisterRoutes.All;
         var request = new JsonRequest<DeletedDocument>(
             HttpMethod.Delete, $"{path}?prefix={Uri.EscapeDataString(prefix)}&all={isAll}", Json.Http.DeletedDocument, RegisterClient.NewIdempotencyKey());
         return (await run.AskAsync(request, answer => [$"{answer.Deleted}"], ct)).Code;
@@ -139,7 +149,7 @@ internal static class WriteCommands
         if (done)
             return ExitCode.Done;
         await run.Error.WriteLineAsync(version is null ? $"{run.Name}: nothing is at '{key}'." : $"{run.Name}: '{key}' has the version {version}.");
-        return run.ConditionFalse(ExitCode.Refused);
+        return ExitCode.ConditionFalse;
     }
 
     private static Condition ConditionOf(string? ifVersion, bool ifAbsent) => (ifVersion, ifAbsent) switch

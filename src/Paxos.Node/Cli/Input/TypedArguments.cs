@@ -10,6 +10,8 @@ internal static class TypedArguments
     public static ParseResult Parse(RootCommand root, string[] args)
     {
         var (command, path, rest) = FindCommand(root, args);
+        if (command.Name == LockCommand.Name)
+            SeparateProgram(command, rest);
         var parsed = ParseAsIs(root, [.. path, .. Rewrite(rest, word => WithPlainFlag(command, word))]);
         if (parsed.Errors.Count == 0)
             return parsed;
@@ -75,6 +77,32 @@ internal static class TypedArguments
     {
         var options = words.TakeWhile(word => word != "--").ToList();
         return options.Select(rewrite).Concat(words.Skip(options.Count));
+    }
+
+    // Puts "--" before the second argument. It names another program, and all later words belong to that program.
+    private static void SeparateProgram(Command command, List<string> words)
+    {
+        var hasName = false;
+        for (var i = 0; i < words.Count && words[i] != "--"; i++)
+        {
+            if (words[i].StartsWith('-'))
+            {
+                if (words[i].Contains('=') || i + 1 == words.Count || words[i + 1] == "--" || Find(command, words[i]) is not { } option)
+                    continue;
+                // As the last word, "true" is the program.
+                if (option.ValueType != typeof(bool) || (i + 2 < words.Count && bool.TryParse(words[i + 1], out _)))
+                    i++;
+            }
+            else if (hasName)
+            {
+                words.Insert(i, "--");
+                return;
+            }
+            else
+            {
+                hasName = true;
+            }
+        }
     }
 
     private static Command? Subcommand(Command command, string word) => command.Subcommands.FirstOrDefault(below => Is(word, below.Name));

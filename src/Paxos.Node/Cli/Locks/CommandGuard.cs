@@ -10,13 +10,14 @@ internal sealed class CommandGuard : IDisposable
 {
     private const string MarkVariable = "_PAXOS_GUARD";
 
-    // The script reads two lines: the command's process id, and an empty line when the command has ended. If its input closes earlier,
-    // 'paxos lock' has died. The command is already running when its id is sent, so without an id the script looks for the mark in $1.
+    // The script reads the command's process id, "ended" if only background processes are left, and an empty line at the end. If its
+    // input closes earlier, 'paxos lock' has died. The mark in $1 finds orphans, and a command whose id has not been sent yet.
     // It stops each process before it lists the children, so that no new child can appear.
     private const string Script = """
         # This process kills the command of 'paxos lock' if 'paxos lock' is killed.
         trap '' HUP INT QUIT TERM
         PATH=/usr/bin:/bin:$PATH
+        command=
         echo ready
         exec >/dev/null 2>&1
         end() {
@@ -24,14 +25,14 @@ internal sealed class CommandGuard : IDisposable
           for child in $(cat /proc/"$1"/task/*/children); do end "$child"; done
           kill -KILL "$1"
         }
-        if read -r command; then
-          read -r ended || end "$command"
-        else
-          # Several scans, because the environment of a process reads as empty during an exec.
-          for scan in 1 2 3 4 5 6 7 8; do
-            for command in $(grep -lF "$1" /proc/[0-9]*/environ | cut -d/ -f3); do end "$command"; done
-          done
-        fi
+        while read -r line; do
+          case $line in '') exit ;; ended) command= ;; *) command=$line ;; esac
+        done
+        [ -z "$command" ] || end "$command"
+        # Several scans, because the environment of a process reads as empty during an exec.
+        for scan in 1 2 3 4 5 6 7 8; do
+          for command in $(grep -lF "$1" /proc/[0-9]*/environ | cut -d/ -f3); do end "$command"; done
+        done
         """;
 
     private readonly Process shell;
@@ -63,12 +64,15 @@ internal sealed class CommandGuard : IDisposable
         }
     }
 
-    /// <summary>Marks the environment of a command, so that the guard covers the time between its start and <see cref="Watch"/>.</summary>
+    /// <summary>Marks the environment of a command, so that the guard finds its processes without their ids.</summary>
     public void Mark(ProcessStartInfo command) => command.Environment[MarkVariable] = mark;
 
     public void Watch(int command) => Tell(command.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Tells the guard that the command has ended, so that it exits without killing anything.</summary>
+    /// <summary>Tells the guard to forget the command's id. It still guards the background processes.</summary>
+    public void Unwatch() => Tell("ended");
+
+    /// <summary>Tells the guard that the lock is about to be released, so that it exits without killing anything.</summary>
     public void Dismiss() => Tell("");
 
     public void Dispose()

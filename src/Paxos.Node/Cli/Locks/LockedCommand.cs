@@ -72,14 +72,14 @@ internal sealed class LockedCommand : IDisposable
         var heldAt = Stopwatch.GetTimestamp();
         // The first process may end before the others. If the command is to end, the lock is held until all of them have ended.
         var (isEnding, isTerminated) = (false, false);
-        var isGuarded = true;
+        var isWatched = true;
         while (!process.HasExited || ((isEnding || awaitsChildren) && IsAnyLeft()))
         {
             // The command's id may be given to another process, which the guard must not kill.
-            if (isGuarded && process.HasExited)
+            if (isWatched && process.HasExited)
             {
-                isGuarded = false;
-                guard?.Dismiss();
+                isWatched = false;
+                guard?.Unwatch();
             }
             if (OperatingSystem.IsLinux())
                 ProcessTree.ReapOrphans(process.Id, guard?.Id);
@@ -102,13 +102,9 @@ internal sealed class LockedCommand : IDisposable
                 Signal(UnixSignals.Kill);
             await (process.HasExited ? Task.Delay(pause) : Task.WhenAny(exited, Task.Delay(pause)));
         }
-        if (isGuarded)
-            guard?.Dismiss();
+        guard?.Dismiss();
         return held.IsHeld ? process.ExitCode : null;
     }
-
-    /// <summary>Returns true if the command or one of its descendants is running. Always false on systems other than Linux.</summary>
-    public bool IsAnyLeft() => OperatingSystem.IsLinux() && ProcessTree.Find(guard?.Id).Count > 0;
 
     public void Dispose()
     {
@@ -130,6 +126,8 @@ internal sealed class LockedCommand : IDisposable
             return Process.Start(start)!;
         }
     }
+
+    private bool IsAnyLeft() => OperatingSystem.IsLinux() && ProcessTree.HasAny(guard?.Id);
 
     private void Pass(PosixSignal signal)
     {

@@ -20,9 +20,18 @@ internal static class ProcessTree
     private const int Parent = 1;
     private const int Group = 2;
     private const int ForegroundGroup = 5;
+    private const int StartTime = 19;
+
+    // A shell may start processes before it becomes this program, as for "> >(tee log)". Such a process may wait for this one to end.
+    private static HashSet<(int Id, string StartTime)> inherited = [];
 
     /// <summary>From now on, a process whose parent has ended becomes a child of this process. So no process leaves the tree.</summary>
-    public static void KeepOrphans() => _ = Control(SetChildSubreaper, 1, 0, 0, 0);
+    /// <remarks>The processes that exist already are no part of the tree.</remarks>
+    public static void KeepOrphans()
+    {
+        inherited = [.. All().Select(process => (process.Id, process.Stat[StartTime]))];
+        _ = Control(SetChildSubreaper, 1, 0, 0, 0);
+    }
 
     /// <summary>True if this process gets Ctrl-C from its terminal. The processes that it has started get it too.</summary>
     public static bool HasTerminal => Read("self") is { } self && self[Group] == self[ForegroundGroup];
@@ -31,18 +40,18 @@ internal static class ProcessTree
     /// <param name="except">A child that is left out, with all that it has started.</param>
     public static List<int> Find(int? except)
     {
-        var children = Directory.EnumerateDirectories("/proc")
-            .Select(path => int.TryParse(Path.GetFileName(path), NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0)
-            .Where(id => id != 0 && id != except)
-            .Select(id => (Id: id, Stat: Read($"{id}")))
-            // A zombie has ended, and only its exit code is left.
-            .Where(process => process.Stat is { } stat && stat[State] is not ("Z" or "X"))
-            .ToLookup(process => int.Parse(process.Stat![Parent], CultureInfo.InvariantCulture), process => process.Id);
+        // A zombie has ended, and only its exit code is left.
+        var children = Started(except).Where(process => process.Stat[State] is not ("Z" or "X"))
+            .ToLookup(process => ParentOf(process.Stat), process => process.Id);
         var found = new List<int>(children[Environment.ProcessId]);
         for (var i = 0; i < found.Count; i++)
             found.AddRange(children[found[i]]);
         return found;
     }
+
+    /// <summary>Returns true if the tree has a process. A zombie counts until it is reaped, because the scan may miss its child.</summary>
+    /// <inheritdoc cref="Find"/>
+    public static bool HasAny(int? except) => Started(except).Any(process => ParentOf(process.Stat) == Environment.ProcessId);
 
     /// <summary>Collects the exit codes of ended orphans, as init would. Until then, a script that tests for them finds them alive.</summary>
     /// <param name="own">The children whose exit codes .NET collects.</param>
@@ -59,6 +68,20 @@ internal static class ProcessTree
     {
         foreach (var process in processes)
             _ = Kill(process, signal);
+    }
+
+    private static int ParentOf(string[] stat) => int.Parse(stat[Parent], CultureInfo.InvariantCulture);
+
+    private static IEnumerable<(int Id, string[] Stat)> Started(int? except) =>
+        All().Where(process => process.Id != except && !inherited.Contains((process.Id, process.Stat[StartTime])));
+
+    private static IEnumerable<(int Id, string[] Stat)> All()
+    {
+        foreach (var name in Directory.EnumerateDirectories("/proc").Select(Path.GetFileName))
+        {
+            if (int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && Read($"{id}") is { } stat)
+                yield return (id, stat);
+        }
     }
 
     // Returns null if the process is gone, or is hidden from this user.

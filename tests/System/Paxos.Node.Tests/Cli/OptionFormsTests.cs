@@ -23,7 +23,7 @@ public sealed class OptionFormsTests
 
     private static readonly (string[] Forms, string Options)[] Rows =
     [
-        (Flag, "--json,--detailed-exit-codes,--local,get --version,--raw,--keys-only,--count,--if-absent,--bootstrap,--auto-join,--heal,--join,--users,--insecure,--partial,--leave-undecided,--dry-run,--wait-for-children"),
+        (Flag, "--json,--local,get --version,--raw,--keys-only,--count,--if-absent,--bootstrap,--auto-join,--heal,--join,--users,--insecure,--partial,--leave-undecided,--dry-run,--no-wait-for-children"),
         (Flag, "--init,--whole-nodes,--events,--all,--tokens-only,--random-names,--force,--overwrite,--replace"),
         (Number, "--nodes,--days,--acceptors,--proposers,--readers,--learners,--rounds,--crashes,--cores,--voters"),
         (LargeNumber, "--http-port,up --zookeeper,--limit,--max-states,--seed,--steps,--runs,--minutes,--clients,--total,--rate,--keys,--groups,--watches"),
@@ -51,6 +51,9 @@ public sealed class OptionFormsTests
         var (root, path) = (CommandLine.Root(), name.Split(' '));
         var command = TypedArguments.FindCommand(root, path).Command;
         string[] arguments = [.. command.Arguments.Where(argument => argument.Arity.MinimumNumberOfValues > 0).Select(_ => "x")];
+        // The program of 'lock' comes last, because all later words are its own.
+        string[] program = name == LockCommand.Name ? ["x"] : [];
+        arguments = arguments[program.Length..];
         foreach (var option in command.Options)
         {
             var forms = FormsOf(name, option);
@@ -72,7 +75,7 @@ public sealed class OptionFormsTests
 
             object? ValueOf(string[] args)
             {
-                var parsed = TypedArguments.Parse(root, args);
+                var parsed = TypedArguments.Parse(root, [.. args, .. program]);
                 Assert.True(parsed.Errors.Count == 0 && parsed.GetResult(option) is { Implicit: false }, $"{string.Join(' ', args)}: {string.Join(' ', parsed.Errors)}");
                 return parsed.GetResult(option)!.GetValueOrDefault<object>();
             }

@@ -63,11 +63,11 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
         Assert.Contains($"\"session\": {session}", await RunAsync(0, "get s/1 --json"));
         Assert.Equal("1", await RunAsync(0, $"session close {session}"));
         Assert.Contains("has ended", await RunAsync(1, $"session renew {session} --every 1s"));
-        Assert.Contains("token 5", await RunAsync(1, "delete s/1 --fence 4"));
+        Assert.Contains("token 5", await RunAsync(4, "delete s/1 --fence 4"));
         Assert.Equal("1", await RunAsync(0, "delete --prefix s/ --tokens-only"));
-        Assert.Contains("nothing is at", await RunAsync(1, "delete s/1 --fence 4"));
+        Assert.Contains("nothing is at", await RunAsync(4, "delete s/1 --fence 4"));
         var version = await RunAsync(0, "set s/1 v --fence 4 --ttl 1h");
-        Assert.Contains($"has the version {version}", await RunAsync(1, "set s/1 v --fence 4 --if-absent"));
+        Assert.Contains($"has the version {version}", await RunAsync(4, "set s/1 v --fence 4 --if-absent"));
         Assert.Contains("--all", await RunAsync(2, "delete --prefix "));
         Assert.Contains("excludes", await RunAsync(2, "delete --prefix s/ --if-version 1"));
         Assert.Equal("1", await RunAsync(0, "delete s/ --prefix"));
@@ -75,22 +75,43 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
     }
 
     [Theory]
-    [InlineData("set KEY v --if-absent", 1, 4)]
-    [InlineData("set KEY v --if-version 999999", 1, 4)]
-    [InlineData("cas KEY 999999 v", 1, 4)]
-    [InlineData("delete KEY --if-version 999999", 1, 4)]
-    [InlineData("delete KEY/missing", 1, 4)]
-    [InlineData("get KEY/missing", 1, 4)]
-    [InlineData("set KEY v --fence 4", 1, 4)]
-    [InlineData("set KEY v --fence 5", 0, 0)]
-    [InlineData("set KEY v --session 999999", 1, 1)]
-    [InlineData("cas KEY nonsense v", 2, 2)]
-    public async Task With_detailed_codes_only_a_false_condition_exits_with_4(string command, int usual, int detailed)
+    [InlineData("set KEY v --if-absent", 4)]
+    [InlineData("set KEY v --if-version 999999", 4)]
+    [InlineData("cas KEY 999999 v", 4)]
+    [InlineData("delete KEY --if-version 999999", 4)]
+    [InlineData("delete KEY/missing", 4)]
+    [InlineData("get KEY/missing", 1)]
+    [InlineData("set KEY v --fence 4", 4)]
+    [InlineData("set KEY v --fence 5", 0)]
+    [InlineData("set KEY v --session 999999", 1)]
+    [InlineData("cas KEY nonsense v", 2)]
+    [InlineData("decide KEY mine", 0)]
+    [InlineData("decide KEY other", 4)]
+    [InlineData("decide KEY other --json", 4)]
+    [InlineData("wait KEY/missing --timeout 0", 124)]
+    public async Task Only_a_write_that_loses_exits_with_4(string command, int exitCode)
     {
-        var key = $"codes/{Guid.NewGuid():N}";
+        var key = $"loss/{Guid.NewGuid():N}";
         await RunAsync(0, $"set {key} v --fence 5");
-        await RunAsync(usual, command.Replace("KEY", key, StringComparison.Ordinal));
-        await RunAsync(detailed, $"{command.Replace("KEY", key, StringComparison.Ordinal)} --detailed-exit-codes");
+        await RunAsync(0, $"decide {key} mine");
+        await RunAsync(exitCode, command.Replace("KEY", key, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("--prefix dry/", 0, @"^12\s+(dry/0\d\s+){9}dry/09$")]
+    [InlineData("dry/1 --prefix", 0, @"^2\s+dry/10\s+dry/11$")]
+    [InlineData("--prefix dry/11 --json", 0, @"""count"": 1,\s+""keys"": \[\s+""dry/11""")]
+    [InlineData("--prefix dry/none", 0, "^0$")]
+    [InlineData("--prefix ", 2, "Add --all")]
+    [InlineData("--prefix dry/ --tokens-only", 2, "excludes --tokens-only")]
+    [InlineData("dry/00", 2, "--dry-run needs --prefix")]
+    public async Task A_dry_run_prints_the_count_and_the_first_keys_and_deletes_nothing(string words, int exitCode, string printed)
+    {
+        await node.Paxos.Registers.TransactAsync(
+            new() { Then = [.. Enumerable.Range(0, 12).Select(number => RegisterStep.Put($"dry/{number:00}", new byte[1]))] });
+
+        Assert.Matches(printed, await RunAsync(exitCode, $"delete --dry-run {words}"));
+        Assert.Equal("12", await RunAsync(0, "delete --prefix dry/"));
     }
 
     [Fact]

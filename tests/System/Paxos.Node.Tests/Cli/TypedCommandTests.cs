@@ -115,7 +115,7 @@ public sealed class TypedCommandTests : TwoServers
     }
 
     [Fact]
-    public async Task Only_a_missing_key_exits_with_1_and_health_says_whether_a_node_serves()
+    public async Task Only_a_missing_key_exits_with_1_and_health_says_whether_all_nodes_serve()
     {
         Assert.Equal(1, (await RunAsync("get", "k")).ExitCode);
         Assert.Contains("does not know a leader yet", (await RunAsync("health")).Output);
@@ -127,7 +127,8 @@ public sealed class TypedCommandTests : TwoServers
             foreach (var read in (string[][])[["get", "k"], ["get", "--prefix", "k"], ["health"]])
                 Assert.Equal(2, (await RunAsync(read)).ExitCode);
         }
-        Assert.Equal(0, (await CommandLineRun.Of("health", "--endpoints", Endpoints)).ExitCode);
+        var mixed = await CommandLineRun.Of("health", "--endpoints", Endpoints);
+        Assert.Equal((2, true), (mixed.ExitCode, mixed.Output.Contains(" serves\n", StringComparison.Ordinal)));
     }
 
     private Task<CommandLineRun> RunAsync(params string[] args) => CommandLineRun.Of([.. args, "--endpoints", Address]);

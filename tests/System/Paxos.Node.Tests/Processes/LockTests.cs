@@ -20,7 +20,7 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         await second.WaitForLineAsync($"waiting for the lock 'turns'. Process {first.Id} on ");
         await using var impatient = Lock("turns", "echo \"$PAXOS_LOCK_NAME\"", wait: 0);
         Assert.Equal(124, await impatient.ExitAsync());
-        Assert.EndsWith("code 4\n", await ShellAsync("paxos lock turns --wait 0 --detailed-exit-codes -- true || echo code $?"));
+        Assert.EndsWith("code 124\n", await ShellAsync("paxos lock turns --wait 2 true || echo code $?"));
         Assert.Empty(Numbers(second, "turns"));
 
         await first.WriteLineAsync("42");
@@ -67,11 +67,14 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
             },
             () => "the holder goes on");
         var left = Array.FindAll(processes, IsRunning);
+        await using var unanswered = Lock("unanswered", "true", wait: 1);
+        var withoutQuorum = await unanswered.ExitAsync();
         // The other tests need these nodes, even if this test fails.
         cluster.Start("b", "c");
         await cluster.ReadyAsync(cluster.Ids);
 
         Assert.Equal(125, await exited);
+        Assert.Equal((2, true), (withoutQuorum, unanswered.Printed.Contains("no quorum answered", StringComparison.Ordinal)));
         Assert.Empty(left);
         Assert.True(ranFor.TotalSeconds < timeout, $"The command still ran after {ranFor}.");
     }
@@ -137,18 +140,37 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
             echo $?
             """));
 
-    [Fact]
-    public async Task Background_processes_are_reported_or_awaited()
+    [Theory]
+    [InlineData("TERM", 5)]
+    [InlineData("KILL", 137)]
+    public async Task A_signal_to_the_holder_ends_the_background_processes(string signal, int exitCode)
     {
-        await using var careless = Lock("children", "sleep 1000 >/dev/null 2>&1 & echo \"processes $!\"");
+        await using var holder = Lock($"background-{signal}", "sleep 1000 & echo \"processes $$ $!\"; exit 5");
+        await holder.WaitForLineAsync("processes ");
+        var processes = Numbers(holder, "processes");
+        await Eventually.HoldsAsync(() => Task.FromResult(!IsRunning(processes[0])), () => "the script goes on");
+
+        Assert.Equal(exitCode, await holder.SignalAsync(signal));
+        await Eventually.HoldsAsync(() => Task.FromResult(!IsRunning(processes[1])), () => "the background process goes on");
+    }
+
+    // The reader is a child of paxos, and ends only after it.
+    [Fact]
+    public async Task A_process_that_the_calling_shell_has_started_is_not_awaited() => Assert.Equal(
+        "--help @file\n",
+        await ShellAsync($"exec dotnet exec '{NodeProcess.Built}' lock tee --endpoints {cluster.Endpoints} echo --help @file > >(cat)"));
+
+    [Fact]
+    public async Task Background_processes_keep_the_lock_unless_an_option_says_otherwise()
+    {
+        await using var careless = new NodeProcess(
+            "lock", "children", "--no-wait-for-children", "--timeout", "60", "--endpoints", cluster.Endpoints,
+            "sh", "-c", "sleep 1000 >/dev/null 2>&1 & echo \"processes $!\"");
         Assert.Equal(0, await careless.ExitAsync());
         using (var left = Process.GetProcessById(Numbers(careless, "processes")[0]))
             left.Kill();
-        Assert.Contains("go on without the lock", careless.Printed, StringComparison.Ordinal);
 
-        await using var holder = new NodeProcess(
-            "lock", "children", "--wait-for-children", "--timeout", "60", "--endpoints", cluster.Endpoints, "--",
-            "sh", "-c", "sleep 1000 & echo \"processes $$ $!\"; exit 5");
+        await using var holder = Lock("children", "sleep 1000 & echo \"processes $$ $!\"; exit 5");
         await holder.WaitForLineAsync("processes ");
         var processes = Numbers(holder, "processes");
         await Eventually.HoldsAsync(() => Task.FromResult(!IsRunning(processes[0])), () => "the script goes on");

@@ -140,12 +140,13 @@ public class ProcessCluster : IAsyncLifetime
         return leader;
     }
 
-    // Retries, because a node may give up on a busy machine.
+    // Retries, because a node may give up on a busy machine. A decision for another value is an answer too.
     public static async Task<string> RunAsync(string endpoints, params string[] command)
     {
         CommandLineRun run = null!;
         await Eventually.HoldsAsync(
-            async () => (run = await CommandLineRun.Of([.. command, "--endpoints", endpoints])).ExitCode == 0,
+            async () => (run = await CommandLineRun.Of([.. command, "--endpoints", endpoints])).ExitCode == 0
+                || (command is ["decide", ..] && run.ExitCode == ExitCode.ConditionFalse),
             () => $"{string.Join(' ', command)}: {run.Output}{run.Error}");
         return run.Output.Trim();
     }

@@ -58,8 +58,10 @@ public sealed class UserTests : IDisposable
     private Task<CommandLineRun> AsAnnAsync(ProcessCluster cluster, string id, string token) => CommandLineRun.Of(
         "set", "a/x", "1", "--endpoints", cluster.Endpoint(id), "--authority", PathOf("authority"), "--token-file", token);
 
+    // The command runs in the process of the tests, whose other children must not be awaited.
     private Task<CommandLineRun> LockAsync(ProcessCluster cluster, string certificate, string name) => CommandLineRun.Of(
-        "lock", name, "--endpoints", cluster.Endpoints, "--authority", PathOf("authority"), "--certificate", PathOf(certificate), "--", "true");
+        "lock", name, "--endpoints", cluster.Endpoints, "--authority", PathOf("authority"), "--certificate", PathOf(certificate),
+        "--no-wait-for-children", "true");
 
     private string PathOf(string name) => directory[$"{name}.pem"];
 
