@@ -24,7 +24,7 @@ public sealed class OptionFormsTests
     private static readonly (string[] Forms, string Options)[] Rows =
     [
         (Flag, "--json,--local,get --version,--raw,--keys-only,--count,--if-absent,--bootstrap,--auto-join,--heal,--join,--users,--insecure,--partial,--leave-undecided,--dry-run,--no-wait-for-children"),
-        (Flag, "--init,--whole-nodes,--events,--all,--tokens-only,--random-names,--force,--overwrite,--replace"),
+        (Flag, "--init,--whole-nodes,--events,--all,--tokens-only,--random-names,--force,--overwrite,--replace,--positions"),
         (Number, "--nodes,--days,--acceptors,--proposers,--readers,--learners,--rounds,--crashes,--cores,--voters"),
         (LargeNumber, "--http-port,up --zookeeper,--limit,--max-states,--seed,--steps,--runs,--minutes,--clients,--total,--rate,--keys,--groups,--watches"),
         (LargeNumber, "--session,--fence"),
