@@ -28,6 +28,8 @@ internal static class BackupCommands
             {
                 var path = file.ReadPath(parsed);
                 Paths.CheckNewFile(file.Name, path);
+                if (path is null)
+                    DoubtfulInput.Unused(parsed, "on the standard output", overwrite);
                 using IBackupTarget target = path is null
                     ? new OutputTarget(run.Terminal.Process)
                     : new FileTarget(path, parsed.GetValue(overwrite));

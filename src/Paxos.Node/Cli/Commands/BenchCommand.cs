@@ -49,16 +49,16 @@ internal static class BenchCommand
             {
                 var what = parsed.GetRequiredValue(op)!;
                 if (what is Decide or Lease)
-                    ParseProblems.WarnUnused(parsed, $"with --op {what}", keys);
+                    DoubtfulInput.Unused(parsed, $"with --op {what}", keys);
                 if (what != Decide)
-                    ParseProblems.WarnUnused(parsed, $"with --op {what}", randomNames);
+                    DoubtfulInput.Unused(parsed, $"with --op {what}", randomNames);
                 var sizeBytes = parsed.GetRequiredValue(size);
                 if (what == Decide && sizeBytes > PaxosExtension.MaxDecisionBytes)
                     throw new UsageException($"--size: a decision has at most {PaxosExtension.MaxDecisionBytes} bytes.");
                 if (what == Transaction && (sizeBytes > IRegisterStore.MaxValueBytes / 2 || parsed.GetValue(keys) < 2))
                     throw new UsageException($"--op {Transaction} writes two registers, so it needs --keys 2 or more, and --size 512KiB or less.");
                 if (what == Transaction)
-                    ParseProblems.WarnUnused(parsed, $"with --op {Transaction}, which uses one group", groups);
+                    DoubtfulInput.Unused(parsed, $"with --op {Transaction}, which uses one group", groups);
                 var way = parsed.GetRequiredValue(over);
                 if (what == Decide && parsed.GetValue(groups) is not null)
                     throw new UsageException("--groups: only registers have groups, and --op decide uses decisions. Remove --groups.");

@@ -31,8 +31,8 @@ internal static class CertificatesCommand
         command.SetAction(async (parsed, _) =>
         {
             var files = new CertificateDirectory(parsed.GetRequiredValue(directory));
-            if (parsed.GetRequiredValue(directory).Contains('='))
-                Terminal.Of(parsed).Warn($"'{parsed.GetRequiredValue(directory)}' is taken as DIRECTORY, and not as a node.");
+            if (parsed.GetRequiredValue(directory) is var path && path.Contains('=') && Path.GetFileName(path) == path)
+                throw new UsageException($"DIRECTORY comes first, and '{path}' looks like a node. For a directory, write ./{path}.");
             var added = Parse(parsed.GetRequiredValue(holders));
             var until = files.Add(added, parsed.GetRequiredValue(days));
             await PrintAsync(parsed.InvocationConfiguration.Output, files, added, until);

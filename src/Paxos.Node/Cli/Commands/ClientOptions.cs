@@ -38,7 +38,13 @@ internal sealed class ClientOptions
     public ClientRun Read(string name, ParseResult parsed, bool json)
     {
         var terminal = Terminal.Of(parsed);
-        var variables = new ClientVariables(terminal);
+        (Option Option, string Variable)[] pairs =
+        [
+            (endpoints, ClientVariables.Endpoints), (cluster, ClientVariables.Cluster), .. tls.Variables,
+            (tokenFile, ClientVariables.TokenFile), (tokenFile, ClientVariables.Token),
+        ];
+        var overridden = pairs.Where(pair => parsed.GetResult(pair.Option) is not null).Select(pair => pair.Variable);
+        var variables = new ClientVariables(terminal, [.. overridden]);
         var (files, token) = (tls.Read(parsed, variables), Token(parsed.GetValue(tokenFile), variables, terminal));
         var (source, list) = parsed.GetValue(endpoints) is { } given ? (endpoints.Name, given) : variables[ClientVariables.Endpoints] ?? (endpoints.Name, Default);
         // Credentials make sense only with HTTPS.
@@ -65,9 +71,9 @@ internal sealed class ClientOptions
             return TokenIn(tokenFile.Name, file);
         var named = variables[ClientVariables.TokenFile];
         if (variables[ClientVariables.Token] is not var (name, value))
-            return named is var (source, path) ? TokenIn(source, Paths.Resolve(path, terminal.Warn)) : null;
+            return named is var (source, path) ? TokenIn(source, Paths.Resolve(path, terminal.Doubt)) : null;
         if (named is var (unused, _))
-            terminal.Warn($"the variable {unused} has no effect, because {name} is set.");
+            terminal.Doubt($"the variable {unused} has no effect, because {name} is set. Remove one of them.");
         return Checked(name, value);
     }
 
@@ -117,7 +123,7 @@ internal sealed class ClientOptions
             if (uri.PathAndQuery != "/")
                 throw new UsageException($"{source}: '{text}' is no http://HOST:PORT or https://HOST:PORT. Leave out '{uri.PathAndQuery}'.");
             if (uri.UserInfo.Length > 0)
-                terminal.Warn($"{source}: the user and password before {uri.Authority} have no effect. Use --token-file or --certificate.");
+                terminal.Doubt($"{source}: the user and password before {uri.Authority} have no effect. Use --token-file instead.");
             parsed.Add(new UriBuilder(uri.Scheme, uri.Host, uri.Port, path).Uri);
         }
         if (parsed.Count == 0)

@@ -23,6 +23,7 @@ internal static class CommandLine
         using var progress = new ProgressLine(process);
         var terminal = new Terminal(name, process, progress)
         {
+            IsWrite = DoubtfulInput.IsWrite(path),
             ProcessTerminationTimeout = command.Name switch
             {
                 // Passes signals on to its command, and waits for it without a limit.
@@ -48,7 +49,7 @@ internal static class CommandLine
                 Print(terminal, $"See '{name} --help'.");
                 return ExitCode.Usage;
             }
-            ParseProblems.Warnings(parsed, runsCommand: parsed.CommandResult.Command.Name == LockCommand.Name, terminal.Warn);
+            DoubtfulInput.Check(parsed, args, terminal);
             if (!WithoutProgress.Contains(command.Name))
                 progress.Show($"{name} is working");
             return await parsed.InvokeAsync(terminal);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using System.Text.Json;
 using Paxos.Actors;
 using Paxos.Node.Client;
@@ -20,7 +19,7 @@ internal static class DecideCommand
             [name, value, raw],
             (parsed, run, ct) =>
             {
-                var isLiteral = parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash);
+                var isLiteral = DoubtfulInput.IsLiteral(parsed, value);
                 return RunAsync(run, parsed.GetRequiredValue(name), parsed.GetRequiredValue(value), isLiteral, parsed.GetValue(raw), ct);
             });
     }
@@ -32,8 +31,9 @@ internal static class DecideCommand
             throw new UsageException("VALUE is empty: give at least one byte.");
         if (isRaw && run.Json)
             throw new UsageException("--raw prints one value and nothing else, so it excludes --json.");
-        var piped = text == "-" && !isLiteral ? await PipedAsync(run.Terminal, ct) : null;
-        var value = piped ?? ArgumentText.Value("VALUE", text, PaxosExtension.MaxDecisionBytes);
+        var value = text == "-" && !isLiteral
+            ? await PipedAsync(run.Terminal, ct)
+            : ArgumentText.Value("VALUE", text, PaxosExtension.MaxDecisionBytes);
         using var client = run.Connect();
         // A decision never changes, so several nodes may get the proposal.
         var outcome = await EndpointRound.RunAsync(client, run.Endpoints, (endpoint, token) => client.DecideAsync(endpoint, name, value, token), ct);
@@ -61,14 +61,13 @@ internal static class DecideCommand
         return decided.Mine ? ExitCode.Done : ExitCode.ConditionFalse;
     }
 
-    // Returns null if nothing is piped. A script may mean the dash itself, and an empty value is invalid anyway.
-    private static async Task<byte[]?> PipedAsync(Terminal terminal, CancellationToken ct)
+    private static async Task<byte[]> PipedAsync(Terminal terminal, CancellationToken ct)
     {
         var piped = terminal.Process.IsInputTerminal ? [] : await terminal.ReadInputAsync(PaxosExtension.MaxDecisionBytes, ct);
         if (piped.Length == 0)
-            terminal.Warn("nothing was piped to this command, so it proposes the value '-' itself.");
-        else if (ArgumentText.Text(piped) is null)
-            throw new UsageException("the standard input is not UTF-8. Other bytes have to be encoded first, in base64 for example.");
-        return piped.Length > 0 ? piped : null;
+            throw new UsageException("nothing was piped to this command. Pipe the value, or put -- before a - that is the value itself.");
+        return ArgumentText.Text(piped) is null
+            ? throw new UsageException("the standard input is not UTF-8. Other bytes have to be encoded first, in base64 for example.")
+            : piped;
     }
 }

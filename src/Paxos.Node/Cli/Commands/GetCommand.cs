@@ -37,7 +37,7 @@ internal static class GetCommand
                     throw new UsageException("--count prints one number, so it excludes --keys-only and --limit.");
                 if (isPrefix)
                 {
-                    ParseProblems.WarnUnused(parsed, "with --prefix, whose lines begin with the version unless you ask for less", version);
+                    DoubtfulInput.Unused(parsed, "with --prefix, whose lines begin with the version unless you ask for less", version);
                     var listing = new Listing(parsed.GetValue(keysOnly), parsed.GetValue(count), parsed.GetValue(limit) is > 0 and var most ? most : null);
                     return RangeAsync(run, what, consistency, listing, ct);
                 }

@@ -44,9 +44,8 @@ internal static class RegisterArguments
         if (((string?[])[parsed.GetValue(key), parsed.GetValue(prefix)]).OfType<string>().ToList() is not [var start])
             throw new UsageException("give either KEY or --prefix P. For all registers, write --prefix \"\".");
         if (start.StartsWith('/') || start.Contains("//", StringComparison.Ordinal) || start.Any(char.IsControl))
-            Terminal.Of(parsed).Warn($"no key can begin with '{start}'. A key has no leading slash, no two slashes in a row, and no control character.");
-        else if (start.EndsWith('*'))
-            Terminal.Of(parsed).Warn($"the * in '{start}' is taken literally. A prefix needs no wildcard.");
+            Terminal.Of(parsed).Doubt($"no key can begin with '{start}'. A key has no leading slash, no two slashes in a row, and no control character.");
+        DoubtfulInput.Wildcard(parsed, key, start);
         return (start, true);
     }
 

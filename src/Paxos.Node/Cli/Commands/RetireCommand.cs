@@ -28,6 +28,7 @@ internal static class RetireCommand
             (parsed, run, ct) =>
             {
                 var range = new RetiredRange(parsed.GetRequiredValue(prefix), parsed.GetValue(below));
+                DoubtfulInput.Wildcard(parsed, prefix, range.Prefix);
                 return RunAsync(run, range, parsed.GetValue(force), parsed.GetValue(dryRun), ct);
             });
     }

@@ -22,6 +22,10 @@ internal sealed class TlsOptions(bool hasVariables = false)
 
     public IReadOnlyList<Option> All => [certificate, authority];
 
+    /// <summary>The options, and the variables that stand in for them.</summary>
+    public (Option Option, string Variable)[] Variables =>
+        [(certificate, ClientVariables.Certificate), (authority, ClientVariables.Authority)];
+
     public TlsFiles Read(ParseResult parsed, ClientVariables? variables = null) => new(
         Checked(parsed, certificate, variables?[ClientVariables.Certificate]), Checked(parsed, authority, variables?[ClientVariables.Authority]));
 
@@ -29,7 +33,7 @@ internal sealed class TlsOptions(bool hasVariables = false)
     {
         var (source, file) = (option.Name, parsed.GetValue(option));
         if (file is null && variable is var (name, value))
-            (source, file) = (name, Paths.Resolve(value, Terminal.Of(parsed).Warn));
+            (source, file) = (name, Paths.Resolve(value, Terminal.Of(parsed).Doubt));
         return file is null || Path.Exists(file) ? file : throw new UsageException($"{source}: there is no file '{file}'.");
     }
 }

@@ -25,14 +25,14 @@ internal static class TortureCommand
         {
             if (parsed.GetValue(whole.IsOn))
             {
-                ParseProblems.WarnUnused(parsed, "with --whole-nodes", steps, output, replay);
+                DoubtfulInput.Unused(parsed, "with --whole-nodes", steps, output, replay);
                 return whole.RunAsync(parsed, parsed.GetRequiredValue(seed), parsed.GetRequiredValue(cores), parsed.GetValue(protocol), ct);
             }
 
-            ParseProblems.WarnUnused(parsed, "without --whole-nodes", whole.Runs, whole.Minutes, whole.Events);
+            DoubtfulInput.Unused(parsed, "without --whole-nodes", whole.Runs, whole.Minutes, whole.Events);
             if (parsed.GetValue(replay) is { } file)
             {
-                ParseProblems.WarnUnused(parsed, "with --replay", seed, steps, cores, protocol, output);
+                DoubtfulInput.Unused(parsed, "with --replay", seed, steps, cores, protocol, output);
                 return ReplayAsync(file, parsed.InvocationConfiguration.Output, ct);
             }
             return RunAsync(

@@ -31,7 +31,7 @@ internal sealed class WholeNodesTorture
     {
         var (terminal, minutes, showsEvents) = (Terminal.Of(parsed), parsed.GetValue(Minutes), parsed.GetValue(Events));
         if (showsEvents)
-            ParseProblems.WarnUnused(parsed, "with --events", Runs, Minutes);
+            DoubtfulInput.Unused(parsed, "with --events", Runs, Minutes);
         var runs = showsEvents ? 1 : parsed.GetValue(Runs) ?? (minutes is null ? DefaultRuns : MaxRuns);
         Action<RunEvent>? observer = showsEvents ? each => terminal.Output.WriteLine(EventChart.Describe(each)) : null;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);

@@ -22,7 +22,8 @@ internal sealed class ClientVariables
     private readonly Dictionary<string, (string Name, string Value)> found = [];
 
     /// <summary>Letter case and separators do not matter, so .NET's <c>Paxos__TokenFile</c> works too.</summary>
-    public ClientVariables(Terminal terminal)
+    /// <param name="overridden">The variables whose options the user has given.</param>
+    public ClientVariables(Terminal terminal, HashSet<string> overridden)
     {
         var variables = terminal.Process.Variables;
         // The documented spelling comes first, and wins.
@@ -34,13 +35,17 @@ internal sealed class ClientVariables
             if (!ByLetters.TryGetValue(letters, out var known))
             {
                 if (Meant(letters) is { } meant)
-                    terminal.Warn($"the variable {name} has no effect. Did you mean {meant}?");
+                    Report(overridden.Contains(meant) || found.ContainsKey(meant), $"{name} has no effect. Did you mean {meant}?");
             }
             else if (!found.TryAdd(known, (name, value)) && found[known].Value != value)
             {
-                terminal.Warn($"the variable {name} has no effect, because {found[known].Name} is set.");
+                Report(overridden.Contains(known), $"{name} has no effect, because {found[known].Name} is set. Remove one of them.");
             }
         }
+
+        // A script may use such a name for itself, as in --endpoints "$PAXOS_URL". Nothing is guessed then.
+        void Report(bool isSettled, string problem) =>
+            (isSettled ? terminal.Warn : (Action<string>)terminal.Doubt)($"the variable {problem}");
     }
 
     /// <summary>Returns the variable's name as the user wrote it, and its value. Null: it is not set, or empty.</summary>

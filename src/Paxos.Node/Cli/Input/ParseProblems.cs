@@ -5,7 +5,7 @@ using Paxos.Remoting;
 
 namespace Paxos.Node.Commands;
 
-/// <summary>Names the cause of a command line that is wrong or suspicious.</summary>
+/// <summary>Names the cause of a command line that is wrong.</summary>
 internal static class ParseProblems
 {
     // The words of etcdctl and of other tools.
@@ -54,26 +54,6 @@ internal static class ParseProblems
         };
     }
 
-    /// <summary>Warns of words that the command takes, although the user may have meant something else.</summary>
-    /// <param name="runsCommand">True: the arguments are those of another program, so unknown options are allowed.</param>
-    public static void Warnings(ParseResult parsed, bool runsCommand, Action<string> warn)
-    {
-        foreach (var (argument, word) in OptionsTakenAsArguments(parsed).Where(_ => !runsCommand))
-            warn($"{NoOption(parsed, word)} It is taken as {argument.Name}. Put -- before it if you mean that.");
-        foreach (var result in parsed.CommandResult.Children.Where(child => child is OptionResult { Option: PathOption } or ArgumentResult { Argument: PathArgument }))
-        {
-            if (result.Tokens is [var path])
-                Paths.WarnOfDash(path.Value, warn);
-        }
-    }
-
-    /// <summary>Warns of each of these options that the user has given.</summary>
-    public static void WarnUnused(ParseResult parsed, string because, params Option[] options)
-    {
-        foreach (var option in options.Where(option => parsed.GetResult(option) is { Implicit: false }))
-            Terminal.Of(parsed).Warn($"{option.Name} has no effect {because}.");
-    }
-
     public static string NoOption(ParseResult parsed, string word)
     {
         var (command, name) = (parsed.CommandResult.Command, word.Split('=')[0]);
@@ -92,7 +72,8 @@ internal static class ParseProblems
         var (command, unknown) = (parsed.CommandResult.Command, parsed.UnmatchedTokens[0]);
         var beforeDashes = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Select(token => token.Value).ToList();
         // The parser takes an unknown option for an argument, and may then blame a later word.
-        var suspects = OptionsTakenAsArguments(parsed).Select(each => each.Word).Concat(parsed.UnmatchedTokens.Where(LooksLikeOption).Intersect(beforeDashes));
+        var suspects = DoubtfulInput.OptionsTakenAsArguments(parsed).Select(each => each.Word)
+            .Concat(parsed.UnmatchedTokens.Where(DoubtfulInput.LooksLikeOption).Intersect(beforeDashes));
         if (suspects.FirstOrDefault() is { } option)
             return NoOption(parsed, option);
         foreach (var flag in command.Options.Where(each => each.ValueType == typeof(bool)))
@@ -107,16 +88,4 @@ internal static class ParseProblems
 
     private static string Hint(string word, List<string> known) =>
         Synonyms.TryGetValue(word, out var ours) && known.Contains(ours.Split(' ')[0]) ? $" Did you mean '{ours}'?" : Spelling.Hint(word, known);
-
-    private static bool LooksLikeOption(string word) => word is ['-', '-', _, ..] || (word is ['-', var letter, ..] && char.IsLetter(letter));
-
-    private static IEnumerable<(Argument Argument, string Word)> OptionsTakenAsArguments(ParseResult parsed)
-    {
-        var beforeDashes = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).ToHashSet<Token>(ReferenceEqualityComparer.Instance);
-        // The line "-----BEGIN" of a certificate is no option.
-        return from result in parsed.CommandResult.Children.OfType<ArgumentResult>()
-               from token in result.Tokens
-               where beforeDashes.Contains(token) && LooksLikeOption(token.Value) && !token.Value.StartsWith("---", StringComparison.Ordinal)
-               select (result.Argument, token.Value);
-    }
 }

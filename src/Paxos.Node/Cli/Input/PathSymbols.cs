@@ -27,7 +27,7 @@ internal sealed class StreamArgument : Argument<string>
 
     /// <summary>Returns the path, or null for the standard stream.</summary>
     public string? ReadPath(ParseResult parsed) => parsed.GetResult(this)!.Tokens[0].Value is not Paths.StandardStream and var typed
-        ? Paths.Resolve(typed, Terminal.Of(parsed).Warn)
+        ? Paths.Resolve(typed, Terminal.Of(parsed).Doubt)
         : null;
 }
 
@@ -36,16 +36,16 @@ internal static class Paths
     public const string StandardStream = "-";
 
     /// <exception cref="UsageException">The path has two meanings.</exception>
-    public static string Resolve(string typed, Action<string> warn)
+    public static string Resolve(string typed, Action<string> doubt)
     {
-        WarnOfDash(typed, warn);
+        DoubtDash(typed, doubt);
         return TypedPath.WhyAmbiguous(typed, Path.Exists) is { } why ? throw new UsageException($"{why}.") : SettingText.Path(typed);
     }
 
-    public static void WarnOfDash(string typed, Action<string> warn)
+    public static void DoubtDash(string typed, Action<string> doubt)
     {
         if (typed == StandardStream)
-            warn("'-' is taken as the name of a file, and not as the standard input or output.");
+            doubt("'-' does not mean the standard input or output here. For a file of that name, write ./-.");
     }
 
     /// <summary>Checks the directory of a new file, before the command does work whose result it could not save.</summary>
@@ -60,7 +60,7 @@ internal static class Paths
             throw new UsageException($"{source}: there is no directory '{directory}'.");
     }
 
-    // A parser has no output, so ParseProblems.Warnings warns of a dash.
+    // A parser has no output, so DoubtfulInput checks for a dash.
     internal static string Parse(string name, ArgumentResult result)
     {
         var typed = result.Tokens[0].Value;

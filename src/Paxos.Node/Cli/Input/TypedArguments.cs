@@ -13,17 +13,10 @@ internal static class TypedArguments
         if (command.Name == LockCommand.Name)
             SeparateProgram(command, rest);
         var parsed = ParseAsIs(root, [.. path, .. Rewrite(rest, word => WithPlainFlag(command, word))]);
-        if (parsed.Errors.Count == 0)
-            return parsed;
-        // A word that looks like an option may be a value. So words are respelled only after an error, first one at a time and then all.
-        var attempts = rest.AsEnumerable().Reverse().Where(word => Respelled(command, word) != word)
-            .Select(only => Rewrite(rest, word => word == only ? Respelled(command, word) : word))
-            .Append(Rewrite(rest, word => Respelled(command, word)))
-            .Select(words => ParseAsIs(root, [.. path, .. Rewrite([.. words], word => WithPlainFlag(command, word))]))
-            .ToList();
-        // An optional argument would take a second misspelled option without an error, so such a command needs all words respelled.
-        var isExact = command.Arguments.All(argument => argument.Arity.Equals(ArgumentArity.ExactlyOne));
-        return attempts.Find(attempt => isExact && attempt.Errors.Count == 0) ?? attempts[^1];
+        // A read may take a word that looks like an option as its argument, so words are respelled only after an error.
+        return parsed.Errors.Count == 0
+            ? parsed
+            : ParseAsIs(root, [.. path, .. Rewrite(rest, word => WithPlainFlag(command, Respelled(command, word)))]);
     }
 
     /// <summary>Returns the command that the words name, its names, and all other words in their order.</summary>
@@ -56,8 +49,8 @@ internal static class TypedArguments
             {
                 rest.Add("--version");
             }
-            // 'members list' means 'members'. Any other word ends the search.
-            else if (command.Action is null || !Is(word, "list"))
+            // 'members list' means 'members', unless a subcommand follows. Any other word ends the search.
+            else if (command.Action is null || !Is(word, "list") || args.Skip(next).Any(later => Subcommand(command, later) is not null))
             {
                 break;
             }
@@ -129,10 +122,11 @@ internal static class TypedArguments
     private static string Respelled(Command command, string word) =>
         Find(command, word) is { } option ? option.Name + (word.IndexOf('=') is >= 0 and var equals ? word[equals..] : "") : word;
 
-    // The parser would take any other word after the equals sign of a flag for an argument.
+    // The parser would take any other word after the equals sign or colon of a flag for an argument.
     private static string WithPlainFlag(Command command, string word)
     {
-        if (word.Split('=', 2) is not [var name, var value] || !command.Options.Any(option => option.Name == name && option.ValueType == typeof(bool)))
+        if (word.Split(['=', ':'], 2) is not [var name, var value]
+            || !command.Options.Any(option => option.Name == name && option.ValueType == typeof(bool)))
             return word;
         return $"{name}={SettingText.Flag(value) ?? throw new UsageException($"{name} is on or off, and cannot be '{value}'.")}";
     }

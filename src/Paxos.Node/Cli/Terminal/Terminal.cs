@@ -23,9 +23,16 @@ internal sealed class Terminal : InvocationConfiguration
 
     public ProgressLine Progress { get; }
 
+    /// <inheritdoc cref="Commands.DoubtfulInput.IsWrite"/>
+    public bool IsWrite { get; init; }
+
     public static Terminal Of(ParseResult parsed) => (Terminal)parsed.InvocationConfiguration;
 
     public void Warn(string warning) => Error.WriteLine(Printable.Line($"{command}: warning: {warning}"));
+
+    /// <summary>Reports input that the command would ignore or have to guess. A read goes on after a warning.</summary>
+    /// <exception cref="UsageException">The command writes.</exception>
+    public void Doubt(string problem) => Warn(IsWrite ? throw new UsageException(problem) : problem);
 
     /// <summary>Prints a value and a line break. Only a terminal gets its control characters escaped.</summary>
     public void WriteValue(string value) => Progress.Write(() => Process.Output.WriteLine(Process.IsOutputTerminal ? Printable.Lines(value) : value));

@@ -65,7 +65,7 @@ public sealed class OptionFormsTests
             foreach (var spelling in (string[])[option.Name, option.Name.ToUpperInvariant(), option.Name[1..], "--" + option.Name[2..].Replace('-', '_')])
             {
                 string[] words = forms == Flag ? [spelling] : [spelling, forms[0]];
-                // An optional argument would take an unknown option. The command warns of that.
+                // An optional argument would take an unknown option. A write refuses that, and a read warns.
                 if (spelling != option.Name && command.Arguments.Any(argument => argument.Arity.MinimumNumberOfValues == 0 || argument.Arity.MaximumNumberOfValues > 1))
                     continue;
                 Assert.Equal(clean, ValueOf([.. path, .. arguments, .. required, .. words]));
@@ -106,6 +106,6 @@ public sealed class OptionFormsTests
         return forms;
     }
 
-    private static IEnumerable<string> Paths(Command command, string above) =>
+    internal static IEnumerable<string> Paths(Command command, string above) =>
         command.Subcommands.SelectMany(below => Paths(below, $"{above}{below.Name} ").Prepend(above + below.Name));
 }

@@ -37,6 +37,15 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
     [InlineData("""{"then": [{"op": "put", "key": "a", "text": "", "fence": 0}]}""", "token is 0")]
     public async Task An_invalid_transaction_names_the_cause(string json, string cause) => Assert.Contains(cause, await RunAsync(2, "txn -", json));
 
+    [Theory]
+    [InlineData("--odd", "--prefix=--odd")]
+    [InlineData("star/*", "--prefix -- star/*")]
+    public async Task The_remedies_for_a_doubtful_key_and_prefix_work(string key, string prefix)
+    {
+        Assert.Equal(0, (await CommandLineRun.Of("set", "--endpoints", server.Url, "--", key, "v")).ExitCode);
+        Assert.Equal(new(0, "1\n", ""), await CommandLineRun.Of(["delete", "--endpoints", server.Url, .. prefix.Split(' ')]));
+    }
+
     [Fact]
     public async Task Cas_keeps_the_deadline_and_the_session_and_set_replaces_them()
     {

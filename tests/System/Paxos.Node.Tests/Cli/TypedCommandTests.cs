@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Text;
 using Paxos.Actors.Exceptions;
 using Paxos.Node.Tests.Http;
 
@@ -28,7 +27,7 @@ public sealed class TypedCommandTests : TwoServers
 
     [Theory]
     [InlineData("PAXOS_ENDPOINT", "x", 0, "the variable PAXOS_ENDPOINT has no effect. Did you mean PAXOS_ENDPOINTS?")]
-    [InlineData("paxos_endpoints", "x", 0, "the variable paxos_endpoints has no effect, because PAXOS_ENDPOINTS is set")]
+    [InlineData("paxos_endpoints", "x", 2, "the variable paxos_endpoints has no effect, because PAXOS_ENDPOINTS is set")]
     [InlineData("PAXOS_CERTIFICATE", "no-such.pem", 2, "PAXOS_CERTIFICATE: there is no file 'no-such.pem'")]
     [InlineData("PAXOS_AUTHORITY", "'no-such.pem'", 2, "PAXOS_AUTHORITY: there is no file 'no-such.pem'")]
     [InlineData("PAXOS_TOKEN_FILE", "no-such.token", 2, "PAXOS_TOKEN_FILE: Could not find")]
@@ -70,9 +69,6 @@ public sealed class TypedCommandTests : TwoServers
 
         var literal = await CommandLineRun.Of(process => process with { OpenInput = () => new MemoryStream(bytes) }, "decide", "--endpoints", Address, "--", "dash", "-");
         Assert.Equal(new(0, "-\n", ""), literal);
-        var (dash, value) = await PipeAsync([], "decide", "other", "-", "--raw");
-        Assert.Equal("-", Encoding.UTF8.GetString(value));
-        Assert.Contains("nothing was piped", dash.Error);
     }
 
     [Theory]
@@ -89,10 +85,10 @@ public sealed class TypedCommandTests : TwoServers
     }
 
     [Theory]
-    [InlineData("there is no option '--if-absnt'. Did you mean '--if-absent'? It is taken as VALUE", "set", "k", "--if-absnt")]
+    [InlineData("there is no option '--locl'. Did you mean '--local'? If it is KEY", "get", "--locl", "--prefix", "--json", "--json")]
     [InlineData("no key can begin with '/a'", "get", "--prefix", "/a")]
-    [InlineData("the * in 'a/*' is taken literally", "get", "--prefix", "a/*")]
-    public async Task A_suspicious_word_works_as_before_with_a_warning(string says, params string[] args)
+    [InlineData("the * in 'a/*' is no wildcard", "get", "--prefix", "a/*")]
+    public async Task A_read_takes_a_doubtful_word_with_a_warning(string says, params string[] args)
     {
         var run = await RunAsync(args);
         Assert.Contains($"warning: {says}", run.Error);
@@ -101,6 +97,8 @@ public sealed class TypedCommandTests : TwoServers
 
     [Theory]
     [InlineData("-5")]
+    [InlineData("-0.5")]
+    [InlineData("---\nkind: yaml")]
     [InlineData("-----BEGIN CERTIFICATE-----")]
     [InlineData("--", "--force")]
     public async Task A_value_that_is_no_option_gets_no_warning(params string[] value) =>

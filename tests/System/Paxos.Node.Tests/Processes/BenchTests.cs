@@ -24,7 +24,7 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
     [InlineData("lease", "http")]
     public async Task Each_operation_is_done_either_way(string op, string over)
     {
-        var run = await RunAsync("--op", op, "--over", over, "--clients", "4", "--total", "40", "--keys", "10", "--json");
+        var run = await RunAsync([.. Operation(op, keys: 10), "--over", over, "--clients", "4", "--total", "40", "--json"]);
 
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
         var result = JsonDocument.Parse(run.Output).RootElement;
@@ -39,7 +39,8 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
     [InlineData("lease", "http", null)]
     public async Task Watches_are_told_all_that_is_written(string op, string over, int? events)
     {
-        var run = await RunAsync("--op", op, "--over", over, "--clients", "4", "--total", "40", "--keys", "4", "--watches", "6", "--json");
+        var run = await RunAsync(
+            [.. Operation(op, keys: 4), "--over", over, "--clients", "4", "--total", "40", "--watches", "6", "--json"]);
 
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
         var watch = JsonDocument.Parse(run.Output).RootElement.GetProperty("watch");
@@ -59,7 +60,7 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
     public async Task Only_registers_of_so_many_groups_are_used(string op, string over, int groups, int registers)
     {
         var before = await VersionsAsync();
-        var run = await RunAsync("--op", op, "--over", over, "--groups", $"{groups}", "--clients", "8", "--total", "40", "--keys", "20");
+        var run = await RunAsync([.. Operation(op, keys: 20), "--over", over, "--groups", $"{groups}", "--clients", "8", "--total", "40"]);
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
 
         var written = (await VersionsAsync()).Where(now => before.GetValueOrDefault(now.Key) != now.Value).Select(now => now.Key).ToList();
@@ -106,6 +107,8 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
         Assert.Equal(new Answer.Lost(null), await RenewAsync());
         Assert.IsType<Answer.Written>(await RenewAsync());
     }
+
+    private static string[] Operation(string op, int keys) => op is "decide" or "lease" ? ["--op", op] : ["--op", op, "--keys", $"{keys}"];
 
     private Task<CommandLineRun> RunAsync(params string[] args) => CommandLineRun.Of(["bench", .. args, "--endpoints", cluster.Nodes.Endpoints]);
 
