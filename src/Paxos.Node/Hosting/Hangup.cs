@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Paxos.Actors.Storage;
 
 namespace Paxos.Node.Hosting;
 
@@ -12,7 +13,8 @@ internal static class Hangup
         if (OperatingSystem.IsWindows())
             return null;
         // Asked now, because a closed terminal no longer counts as one.
-        var hasTerminal = !Console.IsInputRedirected || !Console.IsOutputRedirected || !Console.IsErrorRedirected;
+        var usesTerminal = !Console.IsInputRedirected || !Console.IsOutputRedirected || !Console.IsErrorRedirected;
+        var hasTerminal = usesTerminal && HasControllingTerminal();
         return PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
         {
             signal.Cancel = true;
@@ -23,4 +25,7 @@ internal static class Hangup
                 stop();
         });
     }
+
+    // Only the controlling terminal sends SIGHUP. After setsid, a node has none, although its streams may still lead to a terminal.
+    private static bool HasControllingTerminal() => CleanUp.Try(() => File.OpenHandle("/dev/tty", share: FileShare.ReadWrite).Dispose());
 }

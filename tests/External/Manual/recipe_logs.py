@@ -20,6 +20,17 @@ os.close(terminal)
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
 """
 
+# Runs a command as setsid does in a terminal, and sends it SIGHUP and then SIGTERM.
+DETACHED = """
+import os, signal, subprocess, sys, time
+node = subprocess.Popen(['sh', '-c', 'exec ' + sys.argv[1]], stdin=os.openpty()[1], start_new_session=True)
+for words, number in ('ready: serves', signal.SIGHUP), ('SIGHUP', signal.SIGTERM):
+    while node.poll() is None and not (os.path.exists('detached.log') and words in open('detached.log').read()):
+        time.sleep(0.1)
+    node.send_signal(number)
+sys.exit(node.wait())
+"""
+
 
 def follow(account: Account, terminal: Terminal) -> None:
     [rules] = account.page('docs/operations/production.md').section('Logs').blocks('text')
@@ -39,6 +50,10 @@ def follow(account: Account, terminal: Terminal) -> None:
     terminal.run(Command('paxos set lamp on'))
     node.signal(signal.SIGTERM)
     terminal.until(lambda: node.process.poll() == 0, 'SIGTERM stops the node')
+
+    (terminal.folder / 'detached.py').write_text(DETACHED)
+    terminal.run(Command(f'python3 detached.py "{NODE} > detached.log 2>&1"'))
+    terminal.check(has('detached.log', 'SIGHUP: the node goes on'), 'a node under setsid goes on, although its input is a terminal')
 
     (terminal.folder / 'on_terminal.py').write_text(ON_TERMINAL)
     terminal.run(Command(f'python3 on_terminal.py "{NODE} > terminal.log"'))
