@@ -58,7 +58,10 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
     {
         var lines = Encoding.UTF8.GetString(bytes).Split('\n');
         if (lines[0] is not (FirstLine or FirstLineWithRanges) && lines[0].StartsWith(FirstLine[..^1], StringComparison.Ordinal))
-            throw new InvalidDataException($"it has a newer format ({lines[0]}). Use the version of paxos that made it, or a newer one");
+        {
+            var format = lines[0][..Math.Min(lines[0].Length, 2 * FirstLine.Length)];
+            throw new InvalidDataException($"it has a newer format ({format}). Use the version of paxos that made it, or a newer one");
+        }
         if (lines.Length < 7
             || !NodeId.IsValid(Word(lines[1]))
             || KeyLayout.Parse(Word(lines[3])) is not { } registerGroups

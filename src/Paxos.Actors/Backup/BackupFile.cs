@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -9,7 +10,21 @@ namespace Paxos.Actors.Backups;
 /// <summary>Reads a backup. Every method throws an <see cref="InvalidDataException"/> if the part that it reads is damaged.</summary>
 internal sealed class BackupFile : IDisposable
 {
+    /// <summary>The number of bytes after which <see cref="MayStartWith"/> is certain.</summary>
+    public const int StartBytes = 64;
+
     private const int BufferBytes = 64 * 1024;
+    private const int FirstNameOffset = 30;
+
+    // Enough for the names of more than 10,000 groups.
+    private const int MaxTextBytes = 1024 * 1024;
+
+    private static readonly string[] EntryPrefixes =
+    [
+        BackupContents.EntryOf(""), BackupContents.Entry, BackupContents.DecisionsEntry, BackupContents.RetiredEntry,
+        BackupContents.OmittedEntry, BackupContents.LineageEntry, BackupContents.IncompleteEntry,
+    ];
+
     private readonly ZipArchive archive;
 
     private BackupFile(ZipArchive archive)
@@ -34,6 +49,16 @@ internal sealed class BackupFile : IDisposable
 
     /// <summary>The <see cref="Lineage.Id"/>. Null: the backup has none.</summary>
     public ulong? ClusterId { get; }
+
+    /// <summary>Returns false unless the bytes can be the start of a ZIP archive whose first entry is one of a backup.</summary>
+    public static bool MayStartWith(ReadOnlySpan<byte> start)
+    {
+        var signature = "PK\x03\x04"u8;
+        if (start.CommonPrefixLength(signature) < Math.Min(start.Length, signature.Length))
+            return false;
+        var name = Encoding.Latin1.GetString(start[Math.Min(start.Length, FirstNameOffset)..]);
+        return EntryPrefixes.Any(prefix => string.CompareOrdinal(name, 0, prefix, 0, Math.Min(name.Length, prefix.Length)) == 0);
+    }
 
     /// <param name="file">A stream that can seek. It stays open.</param>
     public static BackupFile Open(Stream file)
@@ -76,6 +101,9 @@ internal sealed class BackupFile : IDisposable
     /// <summary>Returns the state of a group, with its header.</summary>
     public SnapshotReader OpenGroup(string group) => new(Read(BackupContents.EntryOf(group)));
 
+    /// <summary>Returns the unpacked size of a group's state.</summary>
+    public long BytesOf(string group) => archive.GetEntry(BackupContents.EntryOf(group))?.Length ?? 0;
+
     public IEnumerable<(string Name, string Value)> ReadDecisions()
     {
         using var stream = new BufferedStream(new SnapshotReader(Read(BackupContents.DecisionsEntry)), BufferBytes);
@@ -111,9 +139,11 @@ internal sealed class BackupFile : IDisposable
     private byte[] ReadAll(string entry)
     {
         using var stream = Read(entry);
-        using var text = new MemoryStream();
-        stream.CopyTo(text);
-        return text.ToArray();
+        var size = archive.GetEntry(entry)!.Length;
+        if (size is < 0 or > MaxTextBytes)
+            throw new InvalidDataException($"its {entry} is too large for a Paxos backup");
+        var text = new byte[size];
+        return text[..stream.ReadAtLeast(text, text.Length, throwOnEndOfStream: false)];
     }
 
     private Stream Read(string entry) =>

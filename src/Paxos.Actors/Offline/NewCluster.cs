@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Paxos.Actors.Members;
+using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
@@ -42,7 +43,8 @@ internal static class NewCluster
         var (cluster, node, protocol, registerGroups, succession, old) = start;
         await Task.Run(() => WriteStore(platform, directory, start, decisions, ct), ct).ConfigureAwait(false);
         var settings = ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
-            akka { loglevel = WARNING, stdout-loglevel = WARNING }
+            # FailureWatch reports the first error. A logger would add stack traces to the output of the command.
+            akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [] }
             paxos {
               bootstrap = on
               leases = off
@@ -133,7 +135,9 @@ internal static class NewCluster
     {
         protected override void OnReceive(object message)
         {
-            if (message is JournalFailed failed)
+            if (message is Error { Cause: var cause } && MemoryShortage.IsCauseOf(cause))
+                failure.TrySetResult(MemoryShortage.Refusal(cause));
+            else if (message is JournalFailed failed)
                 failure.TrySetResult(new IOException(failed.Message, failed.Cause));
             else if (message is Error error)
                 failure.TrySetResult(new IOException(error.Cause?.GetBaseException().Message ?? $"{error.Message}", error.Cause));

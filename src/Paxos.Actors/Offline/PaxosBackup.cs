@@ -1,5 +1,6 @@
 using Paxos.Actors.Backups;
 using Paxos.Actors.Leases;
+using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
@@ -52,7 +53,7 @@ public static class PaxosBackup
     /// backup needs an explicit <see cref="RestoreOptions.Grace"/>.
     /// </exception>
     /// <exception cref="InvalidDataException">The backup is damaged, incomplete, or of a newer version.</exception>
-    /// <exception cref="IOException">A file cannot be read or written, or the directory is not empty.</exception>
+    /// <exception cref="IOException">A file cannot be read or written, the directory is not empty, or memory is short.</exception>
     public static Task<BackupSummary> RestoreAsync(
         string file, string directory, RestoreOptions options, NodeId node, string? cluster = null, string? protocol = null,
         CancellationToken ct = default) =>
@@ -73,9 +74,27 @@ public static class PaxosBackup
         string? protocol, CancellationToken ct)
     {
         options.Check(cluster);
+        try
+        {
+            return await CheckAndFillAsync(platform, stream, file, directory, options, node, cluster, protocol, ct).ConfigureAwait(false);
+        }
+        catch (Exception e) when (MemoryShortage.IsCauseOf(e))
+        {
+            throw MemoryShortage.Refusal(e);
+        }
+    }
+
+    private static async Task<BackupSummary> CheckAndFillAsync(
+        Platform platform, Stream stream, string file, string directory, RestoreOptions options, NodeId node, string? cluster,
+        string? protocol, CancellationToken ct)
+    {
         var summary = Check(stream, file, ct);
         using var backup = BackupFile.Open(stream);
         var contents = backup.Contents;
+        // The first node holds all registers in memory, where they are no smaller than in a snapshot.
+        var registers = Enumerable.Range(0, contents.RegisterGroups.Groups).Select(Registers.RegisterGroups.NameOf);
+        if (registers.Sum(group => backup.BytesOf(group.ToString())) > MemoryShortage.HeapBytes)
+            throw MemoryShortage.Refusal();
         var old = StateOf(backup, file);
         var members = old.Configurations.LastOrDefault()?.Configuration;
         var (name, id) = options.Identify(cluster, contents.Cluster, backup.ClusterId ?? members?.ClusterId ?? 0, platform.Random);

@@ -14,8 +14,16 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
         set -eo pipefail
         exits() { local code=0; "${@:2}" || code=$?; [[ $code == "$1" ]]; }
         backup() { paxos backup --endpoints "$GOOD" "$@"; }
-        restore() { paxos restore --replace --id a --data data "$@"; }
+        restore() { paxos restore --replace --grace 1s --id a --data data "$@"; }
         stall() { paxos backup --endpoints "$STALLING" "$@" & stalled=$!; until [[ -e ../stalled ]]; do sleep 0.05; done; }
+        clog() {
+          mkfifo pipe; exec 3<> pipe
+          if [[ $1 == both ]]; then paxos backup - --endpoints "$GOOD" > pipe 2>&1 & else paxos backup - --endpoints "$GOOD" > pipe & fi
+          stalled=$!; read -rn 1 <&3
+        }
+        unblock() { perl -MFcntl -e "fcntl($1, F_SETFL, O_NONBLOCK) or die"; }
+        bloat() { python3 -c 'import zipfile as z; f = z.ZipFile("whole", "a"); [f.writestr(str(n), "") for n in range(200000)]'; }
+        owner() { ls -n "$1" | awk '{ print $3, $4 }'; }
         drafts() { find . -name '*.part' "$@" | wc -l; }
         trap 'kill -9 $(jobs -p) 2>/dev/null || true' EXIT
 
@@ -66,6 +74,27 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
         Assert.Contains("is a terminal", run.Error);
     }
 
+    [Theory]
+    [InlineData("contents.txt", "its contents.txt is too large")]
+    [InlineData("photo.jpg", "no backup of paxos")]
+    public async Task An_archive_with_a_huge_entry_gets_a_short_refusal(string name, string expected)
+    {
+        using var input = new MemoryStream();
+        using (var archive = new ZipArchive(input, ZipArchiveMode.Create, leaveOpen: true))
+        {
+            using var entry = archive.CreateEntry(name).Open();
+            entry.Write(new byte[2_000_000]);
+        }
+
+        var run = await CommandLineRun.Of(
+            process => process with { OpenInput = () => new MemoryStream(input.ToArray()) },
+            ["restore", "-", "--replace", "--id", "a", "--data", directory["data"]]);
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains(expected, run.Error);
+        Assert.False(Path.Exists(directory["data"]));
+    }
+
     [Fact]
     [Trait("Tier", "nightly")]
     public async Task An_input_that_is_cut_off_anywhere_is_not_restored()
@@ -90,7 +119,18 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
     [InlineData("exits 1 paxos backup - --endpoints $BREAKING > f; test ! -s f", "broke off")]
     [InlineData("TMPDIR=missing exits 2 backup - > f", "Set TMPDIR")]
     [InlineData("exits 1 backup - 1< old", "the standard output is incomplete")]
-    [InlineData("backup ./-; cmp ./- whole; restore - < old", "the file '-' is restored")]
+    [InlineData("backup ./-; cmp ./- whole; exits 1 restore - < old; restore ./-", "on the standard input cannot be used")]
+    [InlineData("exits 2 restore - <&-; test ! -e data", "the standard input is closed")]
+    [InlineData("exits 2 backup - >&-", "the standard output is closed")]
+    [InlineData("exits 1 restore - < <(yes); test ! -e data", "no backup of paxos")]
+    [InlineData("exits 1 restore <(head -c 30 whole; yes); test ! -e data", "no backup of paxos")]
+    [InlineData("{ unblock STDOUT; backup -; } | cmp - whole", "bytes with")]
+    [InlineData("backup - | { unblock STDIN; restore -; }", "data has the state")]
+    [InlineData("bloat; DOTNET_GCHeapHardLimit=1000000 exits 1 restore whole; test ! -e data", "needs more memory than the 16 MiB")]
+    [InlineData("clog 2> log; kill $stalled; exits 1 wait $stalled; cat log", "interrupted")]
+    [InlineData("clog both; kill $stalled; exits 1 wait $stalled; echo ended", "ended")]
+    [InlineData("chown 1:2 old || :; was=$(owner old); backup old --overwrite; [[ $(owner old) == \"$was\" ]]", "old: ")]
+    [InlineData("chmod 1777 .; chown 1 old || :; backup old --overwrite; test -O old", "old: ")]
     [InlineData("restore - < whole", "data has the state")]
     [InlineData("restore <(cat whole)", "data has the state")]
     [InlineData("exits 2 backup old; grep -x old old", "--overwrite")]

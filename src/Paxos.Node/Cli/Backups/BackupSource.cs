@@ -1,3 +1,4 @@
+using Paxos.Actors.Backups;
 using Paxos.Actors.Storage;
 
 namespace Paxos.Node.Backups;
@@ -33,12 +34,26 @@ internal static class BackupSource
         }
     }
 
+    // Other input may be endless. Its start is enough for the check to refuse it.
+    private static void Copy(Stream input, Stream copy)
+    {
+        var (start, length) = (new byte[BackupFile.StartBytes], 0);
+        while (length < start.Length && input.Read(start, length, start.Length - length) is > 0 and var count)
+        {
+            copy.Write(start, length, count);
+            length += count;
+            if (!BackupFile.MayStartWith(start.AsSpan(0, length)))
+                return;
+        }
+        input.CopyTo(copy);
+    }
+
     private static async Task<Stream> CopyAsync(Stream input, CancellationToken ct)
     {
         var copy = NamelessFile.Create();
         try
         {
-            await input.CopyToAsync(copy, ct).WaitAsync(ct);
+            await Task.Run(() => Copy(input, copy), ct).WaitAsync(ct);
             return copy;
         }
         catch (Exception e)
@@ -46,7 +61,7 @@ internal static class BackupSource
             await copy.DisposeAsync();
             if (StorageFault.IsDiskFull(e))
                 throw new TemporaryFileException(e);
-            if (e is UnauthorizedAccessException)
+            if (e is UnauthorizedAccessException or IOException)
                 throw new IOException($"The backup cannot be read: {e.GetBaseException().Message}", e);
             throw;
         }

@@ -45,6 +45,8 @@ internal sealed class FileTarget : IBackupTarget
 
     public Task PublishAsync(CancellationToken ct)
     {
+        if (overwrites && !IsInSharedDirectory())
+            FileNode.CopyOwner(path, draft.SafeFileHandle);
         FileSync.Sync(draft.SafeFileHandle, draft.Name);
         // Windows cannot rename an open file. Elsewhere, the lock keeps other runs from deleting the draft.
         if (OperatingSystem.IsWindows())
@@ -100,6 +102,11 @@ internal sealed class FileTarget : IBackupTarget
             return false;
         }
     }
+
+    // In a directory like /tmp, any user could create the file first, and would then own all data of the cluster.
+    private bool IsInSharedDirectory() =>
+        !OperatingSystem.IsWindows()
+        && File.GetUnixFileMode(Path.GetDirectoryName(path)!).HasFlag(UnixFileMode.StickyBit | UnixFileMode.OtherWrite);
 
     private void DeleteAbandonedDrafts()
     {

@@ -112,11 +112,6 @@ internal static class BackupCommands
     {
         if (!NodeId.IsValid(id))
             throw new UsageException($"--id: '{id}' is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
-        if (file is null && File.Exists(Paths.StandardStream))
-        {
-            file = Paths.StandardStream;
-            console.Warn("the file '-' is restored, and not the standard input. Rename that file if you mean the standard input.");
-        }
         try
         {
             NewDirectory.Require(data);

@@ -6,6 +6,7 @@ internal static class CommandLine
 {
     // After Ctrl-C, a command that takes longer to end is killed.
     private static readonly TimeSpan TerminationTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LastMessageTimeout = TimeSpan.FromSeconds(3);
 
     // These print as they go, or give the terminal to another program.
     private static readonly string[] WithoutProgress = [NodeCommand.Name, "up", "watch", "renew", LockCommand.Name];
@@ -61,7 +62,8 @@ internal static class CommandLine
         }
         catch (OperationCanceledException)
         {
-            Print(terminal, $"{name}: interrupted.");
+            // The standard error may lead to the same stalled reader as the output.
+            await Task.WhenAny(Task.Run(() => Print(terminal, $"{name}: interrupted.")), Task.Delay(LastMessageTimeout));
             return isRead ? ExitCode.NotServed : ExitCode.Refused;
         }
         catch (IOException e)

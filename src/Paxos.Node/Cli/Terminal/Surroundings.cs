@@ -22,7 +22,7 @@ internal sealed record Surroundings(TextWriter Output, TextWriter Error)
     public static Surroundings OfProcess() => new(Console.Out, Console.Error)
     {
         Variables = Environment.GetEnvironmentVariables(),
-        OpenInput = Console.OpenStandardInput,
+        OpenInput = StandardStream.OpenInput,
         OpenOutput = Console.OpenStandardOutput,
         IsInputTerminal = !Console.IsInputRedirected,
         IsOutputTerminal = !Console.IsOutputRedirected,

@@ -1,0 +1,122 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Paxos.Node;
+
+/// <summary>The standard input or output as bytes. It waits for a slow pipe, also a non-blocking one, and fails at a closed one.</summary>
+/// <remarks>
+/// On Unix, the console's streams fail to read a non-blocking pipe, ignore a closed one, and block the standard error while a write waits.
+/// A FileStream does not say how much a non-blocking pipe has taken.
+/// </remarks>
+internal sealed class StandardStream : Stream
+{
+    private const int Input = 0;
+    private const int Output = 1;
+    private const int WindowsOutput = -11;
+    private const int GetDescriptorFlags = 1;
+    private const int Interrupted = 4;
+    private const int BrokenPipe = 32;
+    private const int BrokenPipeWindows = unchecked((int)0x8007006D);
+    private const int ClosingPipeWindows = unchecked((int)0x800700E8);
+    private const int UnconnectedPipeWindows = unchecked((int)0x800700E9);
+    private const short Readable = 1;
+    private const short Writable = 4;
+
+    private static readonly int WouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
+
+    private readonly int descriptor;
+
+    private StandardStream(int descriptor, string name)
+    {
+        // The runtime reuses the number of a closed descriptor for a pipe of its own. An inherited descriptor never has FD_CLOEXEC.
+        if (Control(descriptor, GetDescriptorFlags) != 0)
+            throw new UsageException($"the standard {name} is closed. Connect it to a pipe or a file.");
+        this.descriptor = descriptor;
+    }
+
+    public override bool CanRead => descriptor == Input;
+
+    public override bool CanWrite => descriptor == Output;
+
+    public override bool CanSeek => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    /// <exception cref="UsageException">The process was started without a standard input.</exception>
+    public static Stream OpenInput() =>
+        OperatingSystem.IsWindows() || !Console.IsInputRedirected ? Console.OpenStandardInput() : new StandardStream(Input, "input");
+
+    /// <exception cref="UsageException">The process was started without a standard output.</exception>
+    public static Stream OpenOutput()
+    {
+        if (!OperatingSystem.IsWindows())
+            return new StandardStream(Output, "output");
+        var handle = new SafeFileHandle(GetStdHandle(WindowsOutput), ownsHandle: false);
+        if (handle.IsInvalid)
+            throw new UsageException("the standard output is closed. Connect it to a pipe or a file.");
+        var stream = new FileStream(handle, FileAccess.Write, bufferSize: 0);
+        if (!stream.CanSeek)
+            return stream;
+        // A FileStream would not move the position that the file's other writers share.
+        stream.Dispose();
+        return Console.OpenStandardOutput();
+    }
+
+    /// <summary>Returns true if a write has failed because the reader has ended.</summary>
+    public static bool IsBrokenPipe(IOException failure) =>
+        failure.HResult is BrokenPipe or BrokenPipeWindows or ClosingPipeWindows or UnconnectedPipeWindows;
+
+    public override int Read(byte[] buffer, int offset, int count)
+    {
+        nint read;
+        while ((read = ReadSome(descriptor, ref MemoryMarshal.GetReference(buffer.AsSpan(offset, count)), count)) < 0)
+            WaitOrThrow(Readable);
+        return (int)read;
+    }
+
+    public override void Write(byte[] buffer, int offset, int count)
+    {
+        for (var rest = buffer.AsSpan(offset, count); !rest.IsEmpty;)
+        {
+            if (WriteSome(descriptor, ref rest[0], rest.Length) is >= 0 and var written)
+                rest = rest[(int)written..];
+            else
+                WaitOrThrow(Writable);
+        }
+    }
+
+    public override void Flush() { }
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    private void WaitOrThrow(short readiness)
+    {
+        var error = Marshal.GetLastPInvokeError();
+        if (error != WouldBlock && error != Interrupted)
+            throw new IOException(Marshal.GetPInvokeErrorMessage(error), error);
+        // The next read or write reports any failure.
+        var entry = new PollEntry(descriptor, readiness, Found: 0);
+        _ = Poll(ref entry, 1, Timeout.Infinite);
+    }
+
+    [DllImport("libc", EntryPoint = "read", SetLastError = true)]
+    private static extern nint ReadSome(int descriptor, ref byte buffer, nint count);
+
+    [DllImport("libc", EntryPoint = "write", SetLastError = true)]
+    private static extern nint WriteSome(int descriptor, ref byte buffer, nint count);
+
+    [DllImport("libc", EntryPoint = "fcntl")]
+    private static extern int Control(int descriptor, int command);
+
+    [DllImport("libc", EntryPoint = "poll")]
+    private static extern int Poll(ref PollEntry entry, nuint count, int timeoutMs);
+
+    [DllImport("kernel32")]
+    private static extern nint GetStdHandle(int which);
+
+    private readonly record struct PollEntry(int Descriptor, short Events, short Found);
+}
