@@ -4,7 +4,8 @@ import textwrap
 from dataclasses import dataclass
 from pathlib import Path
 
-SHELLS = ('', 'sh', 'bash', 'shell', 'console')
+# The shell for each language of a block. If a block names none, bash also notices a failure within a pipeline.
+SHELLS = {'sh': 'sh', 'bash': 'bash', '': 'bash', 'shell': 'bash', 'console': 'bash'}
 FENCE = re.compile(r'^ *(```+|~~~+) *(?P<language>\S*)[^\n]*\n(?P<code>.*?)^ *\1', re.MULTILINE | re.DOTALL)
 
 
@@ -17,6 +18,7 @@ class Command:
     line: str
     # All that the command prints. None: the page does not say.
     answer: str | None = None
+    shell: str = 'bash'
 
 
 @dataclass(frozen=True)
@@ -42,13 +44,15 @@ class Page:
     def commands(self) -> list[Command]:
         """In a block that begins with a prompt, each command is followed by its answer. In other blocks, each line is a command."""
         commands = []
-        for block in self.blocks(*SHELLS):
-            block = block.replace('\\\n', '')
+        for fence in FENCE.finditer(self.text):
+            if not (shell := SHELLS.get(fence['language'])):
+                continue
+            block = textwrap.dedent(fence['code']).replace('\\\n', '')
             if block.startswith('$ '):
                 exchanges = (exchange.partition('\n') for exchange in f'\n{block}'.split('\n$ ')[1:])
-                commands += [Command(line, answer.strip()) for line, _, answer in exchanges]
+                commands += [Command(line, answer.strip(), shell) for line, _, answer in exchanges]
             else:
-                commands += [Command(line) for line in block.splitlines() if line.strip()]
+                commands += [Command(line, shell=shell) for line in block.splitlines() if line.strip()]
         if not commands:
             raise Mismatch(f'{self.name} has no commands.')
         return commands

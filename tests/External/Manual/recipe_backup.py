@@ -43,7 +43,7 @@ def follow(account: Account, terminal: Terminal) -> None:
     run(f'stat -c "%U %a" {backup}', answer='root 600')
     run(f'paxos set night 3 {options}')
     for command in page.section('Back up').commands():
-        run(command.line.replace('paxos backup', f'paxos backup {options}'))
+        terminal.run(Command(command.line.replace('paxos backup', f'paxos backup {options}'), shell=command.shell))
     run('gunzip < monday.backup.gz | paxos restore - --id a --data trial --cluster trial')
     stop()
     run(job, exit_code=2)

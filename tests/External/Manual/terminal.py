@@ -1,4 +1,4 @@
-"""Runs the manual's commands in bash, as a reader types them. It signals no process that it has not started."""
+"""Runs the manual's commands in their shell, as a reader types them. It signals no process that it has not started."""
 import contextlib
 import os
 import re
@@ -15,6 +15,8 @@ from programs import holds_within, read_log
 # These bounds only end a run that is stuck.
 BUILD_SECONDS = 1800
 WAIT_SECONDS = 180
+
+PRELUDES = {'sh': ['set -e'], 'bash': ['set -eo pipefail', 'shopt -s expand_aliases']}
 
 
 class Job:
@@ -67,7 +69,7 @@ class Terminal:
         if re.search(r'\b(p?kill|killall)\b', command.line.partition(' #')[0]):
             self._kill(command.line)
             return ''
-        job = self._finish(command.line)
+        job = self._finish(command.line, command.shell)
         if job.process.returncode != exit_code:
             raise Mismatch(f'`{command.line}` exited with {job.process.returncode}:\n{job.printed}')
         if command.answer not in (None, job.printed.strip()):
@@ -79,7 +81,7 @@ class Terminal:
 
     def start(self, command: Command, ready: str) -> Job:
         """Starts a command that keeps running, and waits until it has printed the words."""
-        job = self._spawn(command.line)
+        job = self._spawn(command.line, command.shell)
         self.servers.append(job)
         self._wait(BUILD_SECONDS, lambda: ready in job.printed or job.process.poll() is not None)
         if ready not in job.printed:
@@ -132,23 +134,23 @@ class Terminal:
             raise Mismatch('The run was interrupted.')
         return holds
 
-    def _finish(self, line: str) -> Job:
-        job = self._spawn(line)
+    def _finish(self, line: str, shell: str = 'bash') -> Job:
+        job = self._spawn(line, shell)
         if not self._wait(BUILD_SECONDS, lambda: job.process.poll() is not None):
             raise Mismatch(f'`{line}` does not end:\n{job.printed}')
         return job
 
-    def _spawn(self, line: str) -> Job:
+    def _spawn(self, line: str, shell: str) -> Job:
         for job in self._jobs:
             job.signal(0)
         # From a file, because pgrep would find the line among the arguments of the shell.
         script = self.account.home / f'.command-{len(self._jobs)}'
-        lines = ['set -eo pipefail', 'shopt -s expand_aliases', f'cd "{self.folder}"', *self._state, line, '']
+        lines = [*PRELUDES[shell], f'cd "{self.folder}"', *self._state, line, '']
         script.write_text('\n'.join(lines), encoding='utf-8')
         log = script.with_suffix('.log')
         with log.open('w') as output:
             process = subprocess.Popen(
-                [*self._prefix, 'bash', script], env=self.account.environment,
+                [*self._prefix, shell, script], env=self.account.environment,
                 stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0)
         self._jobs.append(Job(line, process, log))
         return self._jobs[-1]
