@@ -41,7 +41,7 @@ internal static class JsonBody
         }
         catch (JsonException e)
         {
-            throw new ArgumentException($"The body is not the expected JSON: {e.Message}", e);
+            throw new ArgumentException($"The body is not the expected JSON: {Excerpt.OfMessage(e.Message)}", e);
         }
     }
 
@@ -53,8 +53,8 @@ internal static class JsonBody
             var value = TypedJson.Normalize(field, type);
             if (TypedJson.NameOf(field, type) is not { } name)
                 RequestInputs.ReportUnknown(context, "field", field.Name, names);
-            else if (!fields.TryAdd(name, value) && fields[name] != value)
-                throw new ArgumentException($"The field '{name}' is there twice, with different values.");
+            else if (!fields.TryAdd(name, value))
+                throw new ArgumentException($"The field '{name}' is there twice. Give it once.");
         }
         return $"{{{string.Join(',', fields.Values)}}}";
     }

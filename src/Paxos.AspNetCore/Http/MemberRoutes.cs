@@ -29,9 +29,9 @@ internal sealed class MemberRoutes(Func<IMembers> members, Func<NodeStatus> stat
     public void Map(IEndpointRouteBuilder app)
     {
         Resource.Map(app, Init, Rule.Admin).Post(FoundAsync);
-        Resource.Map(app, Members, Rule.Admin).Post(ChangeAsync);
-        Resource.Map(app, Leader, Rule.Admin).Post(LeadAsync);
-        Resource.Map(app, Healing, Rule.Admin).Post(PauseAsync);
+        Resource.Map(app, Members, Rule.Admin).Post(ChangeAsync, RequestInputs.Body);
+        Resource.Map(app, Leader, Rule.Admin).Post(LeadAsync, RequestInputs.Body);
+        Resource.Map(app, Healing, Rule.Admin).Post(PauseAsync, RequestInputs.Body);
     }
 
     private async Task<Problem?> FoundAsync(HttpContext context)
@@ -103,6 +103,7 @@ internal sealed class MemberRoutes(Func<IMembers> members, Func<NodeStatus> stat
     {
         null => throw new ArgumentException("The field 'id' is missing. It names the node."),
         var id when NodeId.IsValid(id) => new NodeId(id),
-        _ => throw new ArgumentException($"The id is '{given}', which is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ ."),
+        _ => throw new ArgumentException(
+            $"The id is '{Excerpt.Of(given)}', which is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ ."),
     };
 }

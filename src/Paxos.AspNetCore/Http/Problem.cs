@@ -53,14 +53,14 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
         421,
         Prefix + "unknown-host",
         "Unknown host name",
-        $"This node does not know '{host}' as one of its names. Use its IP address, or add the name to paxos.http-hosts in the node's configuration file.");
+        $"This node does not know '{Excerpt.Of(host)}' as one of its names. Use its IP address, or add the name to paxos.http-hosts in the node's configuration file.");
 
     /// <param name="host">With the port.</param>
     public static Problem ForeignOrigin(string host) => new(
         403,
         Prefix + "foreign-origin",
         "Request from another web site",
-        $"Only web pages from http://{host}/ and from the other nodes of the cluster may use this node. Use a client other than a browser, or serve the page and the node through one proxy.");
+        $"Only web pages from http://{Excerpt.Of(host)}/ and from the other nodes of the cluster may use this node. Use a client other than a browser, or serve the page and the node through one proxy.");
 
     public static Problem Unauthenticated(string detail) => new(401, Prefix + "unauthenticated", "Unknown user", detail);
 
@@ -71,7 +71,7 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     public static Problem UserConflict(string detail) => new(409, Prefix + "user-conflict", "The users were not changed", detail);
 
     public static Problem MethodNotAllowed(string method, string allow) =>
-        new(405, Prefix + "method-not-allowed", "Method not allowed", $"{method} is not allowed here. Use one of {allow}.") { Allow = allow };
+        new(405, Prefix + "method-not-allowed", "Method not allowed", $"{Excerpt.Of(method)} is not allowed here. Use one of {allow}.") { Allow = allow };
 
     public static Problem TooLarge(string whose, int limit) =>
         new(413, Prefix + "too-large", "The value is too large", $"A {whose}'s value has at most {limit} bytes.");

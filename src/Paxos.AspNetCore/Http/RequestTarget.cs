@@ -59,9 +59,8 @@ internal static class RequestTarget
     /// <summary>Returns all parameters of the query. The names are decoded, and the values are not.</summary>
     public static IEnumerable<(string Name, string Value)> Parameters(HttpContext context)
     {
-        var target = Raw(context);
-        var query = target.IndexOf('?');
-        foreach (var pair in query < 0 ? [] : target[(query + 1)..].Split('&', StringSplitOptions.RemoveEmptyEntries))
+        var query = context.Request.QueryString;
+        foreach (var pair in !query.HasValue ? [] : query.Value[1..].Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             var parts = pair.Split('=', 2);
             yield return (DecodeForm(parts[0]) ?? parts[0], parts is [_, var value] ? value : "");

@@ -58,10 +58,10 @@ internal sealed class Resource
     {
         inputs ??= RequestInputs.None;
         allowed.AddRange(methods);
-        endpoints.MapMethods("", methods, Adapt(context =>
+        endpoints.MapMethods("", methods, Adapt(async context =>
         {
-            inputs.Check(context);
-            return handler(context);
+            await inputs.CheckAsync(context);
+            return await handler(context);
         })).WithMetadata(inputs);
         return this;
     }

@@ -72,7 +72,7 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
     }
 
     private static Problem NotFound(HttpContext context, string path) => Problem.NotFound(
-        $"There is nothing at '{path}'.{Hint(context, path)} The paths are {DecisionRoute.Prefix}{{name}}, {RegisterRoutes.All}, {RegisterRoutes.Prefix}{{key}}, "
+        $"There is nothing at '{Excerpt.Of(path)}'.{Hint(context, Excerpt.Of(path))} The paths are {DecisionRoute.Prefix}{{name}}, {RegisterRoutes.All}, {RegisterRoutes.Prefix}{{key}}, "
         + $"{MemberRoutes.Members}, {MemberRoutes.Leader}, {StatusRoutes.Status}, {StatusRoutes.Live}, {StatusRoutes.Ready} and {MetricsRoute.Path}.");
 
     private static string Hint(HttpContext context, string path)

@@ -92,7 +92,7 @@ class Stores:
             return ours | {"version": version}, theirs | {"target": "MOD", "mod_revision": self.etcd_version[version]}
         if kind == 1:
             value = b64(self.random.choice(VALUES))
-            return ours | {"value": value}, theirs | {"target": "VALUE", "value": value}
+            return ours | {"base64": value}, theirs | {"target": "VALUE", "value": value}
         exists = self.random.random() < 0.5
         return {"key": key, "exists": exists}, theirs | {"target": "VERSION", "version": 0, "result": "GREATER" if exists else "EQUAL"}
 
@@ -100,7 +100,7 @@ class Stores:
         op = self.random.choice(["get", "put", "put", "delete"])
         ours, theirs = {"op": op, "key": key}, {"key": b64(key)}
         if op == "put":
-            ours["value"] = theirs["value"] = b64(self.random.choice(VALUES))
+            ours["base64"] = theirs["value"] = b64(self.random.choice(VALUES))
             if self.sessions and self.random.random() < 0.4:
                 ours["session"] = theirs["lease"] = self.random.choice(self.sessions[-2:])
         if op == "get":

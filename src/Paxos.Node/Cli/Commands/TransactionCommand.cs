@@ -21,7 +21,7 @@ internal static class TransactionCommand
             async (parsed, run, ct) =>
             {
                 var body = await ReadAsync(run.Terminal, parsed.GetRequiredValue(file), ct);
-                var transaction = Parse(body, run.Terminal);
+                var transaction = Parse(body);
                 var request = new JsonRequest<RegisterTransactionResult>(
                     HttpMethod.Post, MultiKeyRoutes.Transactions, Json.Http.RegisterTransactionResult, RegisterClient.NewIdempotencyKey(), body);
                 var (code, result) = await run.AskAsync(request, result => Lines(transaction, result), ct);
@@ -48,11 +48,11 @@ internal static class TransactionCommand
         }
     }
 
-    private static RegisterTransaction Parse(byte[] body, Terminal terminal)
+    private static RegisterTransaction Parse(byte[] body)
     {
         try
         {
-            var transaction = TransactionDocument.Parse(body, terminal.Warn);
+            var transaction = TransactionDocument.Parse(body);
             return transaction.ToCommand().Problem is { } problem ? throw new UsageException(problem) : transaction;
         }
         catch (ArgumentException e)

@@ -22,7 +22,6 @@ namespace Paxos.Node.Http;
 [JsonSerializable(typeof(Animation))]
 [JsonSerializable(typeof(TransactionDocument))]
 [JsonSerializable(typeof(RegisterTransactionResult))]
-[JsonSerializable(typeof(TransactionAnswer))]
 [JsonSerializable(typeof(SessionPage))]
 [JsonSerializable(typeof(DeletedDocument))]
 [JsonSerializable(typeof(SessionDocument))]

@@ -49,7 +49,10 @@ internal readonly record struct Preconditions(Preconditions.Tags? Match, Precond
             // For a read, a lost tag only costs the transfer of the value.
             var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
             if (!isRead || !isNoneMatch || !EntityTagHeaderValue.TryParseList(given, out tags))
-                throw new ArgumentException($"{header}: '{given}' is neither * nor a list of ETags. Write each in quotes, like \"17\".");
+            {
+                throw new ArgumentException(
+                    $"{header}: '{Excerpt.Of(given)}' is neither * nor a list of ETags. Write each in quotes, like \"17\".");
+            }
             RequestInputs.Warn(context, $"A part of {header} was ignored, because it is no ETag in quotes.");
         }
         if (!isNoneMatch && tags.Any(tag => tag.IsWeak))

@@ -19,7 +19,7 @@ internal static class RegisterInputs
     public static ulong Number(string name, string text) =>
         ulong.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
             ? number
-            : throw new ArgumentException($"{name}: '{text}' must be a positive integer.");
+            : throw new ArgumentException($"{name}: '{Excerpt.Of(text)}' must be a positive integer.");
 
     public static TimeSpan? Ttl(string? text)
     {
@@ -30,8 +30,8 @@ internal static class RegisterInputs
             // Rounded up, because a register must not expire before its TTL.
             ? TimeSpan.FromMilliseconds((long)Math.Ceiling(seconds / Millisecond))
             : throw new ArgumentException(
-                $"ttl: '{text}' is no time from 1 ms to 100 years. Write seconds, or a number with a unit: 500ms, 10s, 5m, 1h or 7d. "
-                + "Without a ttl, the register does not expire.");
+                $"ttl: '{Excerpt.Of(text)}' is no time from 1 ms to 100 years. Write seconds, or a number with a unit: "
+                + "500ms, 10s, 5m, 1h or 7d. Without a ttl, the register does not expire.");
     }
 
     public static int Limit(HttpContext context)
@@ -40,7 +40,7 @@ internal static class RegisterInputs
             return DefaultLimit;
         return int.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= MaxLimit
             ? limit
-            : throw new ArgumentException($"limit: '{text}' is no whole number from 1 to {MaxLimit}.");
+            : throw new ArgumentException($"limit: '{Excerpt.Of(text)}' is no whole number from 1 to {MaxLimit}.");
     }
 
     public static string? IdempotencyKey(HttpContext context)

@@ -9,7 +9,7 @@ namespace Paxos.Node.Http;
 /// </summary>
 internal static class RepeatHeaders
 {
-    public const string IdempotencyKey = "Idempotency-Key";
+    public const string IdempotencyKey = ApiHeaders.IdempotencyKey;
 
     /// <summary>The milliseconds since the client sent the first copy.</summary>
     public const string RepeatedWithin = "Paxos-Repeated-Within";

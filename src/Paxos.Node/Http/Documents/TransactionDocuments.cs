@@ -11,31 +11,46 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
     /// <summary>Enough for the largest transaction in base64.</summary>
     public const int MaxBytes = 2 * 1024 * 1024;
 
+    /// <summary>The remedy for the field <c>value</c>, which is ambiguous because many words are valid base64.</summary>
+    private const string NoValue = "Use the field text for a text, or the field base64 for bytes, instead of value.";
+
+    private const string BenchPrefix = "bench/";
+
+    /// <param name="isFromCli">True: the field <c>value</c> is base64, because the CLI of 0.4.0 sends it for a session or a fence.</param>
     /// <exception cref="ArgumentException">The bytes are not a transaction.</exception>
-    /// <param name="warn">Gets a sentence in ASCII for each value that is probably not meant as base64.</param>
-    public static RegisterTransaction Parse(byte[] body, Action<string> warn)
+    public static RegisterTransaction Parse(byte[] body, bool isFromCli = false)
     {
         if (!RequestBody.IsText(body))
             throw new ArgumentException("The transaction is not UTF-8.");
-        var text = RequestBody.TextOf(body);
+        var text = body is [0xEF or 0xFE or 0xFF, ..] ? Encoding.UTF8.GetBytes(RequestBody.TextOf(body)) : body;
+        if (text.AsSpan().Trim(" \t\r\n"u8).IsEmpty)
+            return new RegisterTransaction();
+        TransactionOutline.Check(text);
         try
         {
-            var document = string.IsNullOrWhiteSpace(text) ? null : Read(Encoding.UTF8.GetBytes(text));
-            WordsInBase64.Warn("if", document?.If?.Select(check => check?.Value), warn);
-            WordsInBase64.Warn("then", document?.Then?.Select(step => step?.Value), warn);
-            WordsInBase64.Warn("else", document?.Else?.Select(step => step?.Value), warn);
+            var document = Read(text);
+            var takesValue = isFromCli || IsOfBench(document);
             return new RegisterTransaction
             {
-                If = Convert("if", document?.If, check => check.ToCheck()),
-                Then = Convert("then", document?.Then, step => step.ToStep()),
-                Else = Convert("else", document?.Else, step => step.ToStep()),
+                If = Convert("if", document?.If, check => check.ToCheck(takesValue)),
+                Then = Convert("then", document?.Then, step => step.ToStep(takesValue)),
+                Else = Convert("else", document?.Else, step => step.ToStep(takesValue)),
             };
         }
         catch (JsonException e)
         {
-            throw new ArgumentException($"The transaction is invalid in line {e.LineNumber + 1}, at {e.Path}: {Explain(e)}", e);
+            throw new ArgumentException($"The transaction is invalid in line {e.LineNumber + 1}, at {Excerpt.Of(e.Path)}: {Explain(e)}", e);
         }
     }
+
+    /// <summary>Returns the bytes of a check or a step.</summary>
+    public static byte[]? BytesOf(byte[]? base64, byte[]? value, bool takesValue) =>
+        value is null ? base64 : takesValue && base64 is null ? value : throw new ArgumentException(NoValue);
+
+    // The benchmark of 0.4.0 sends no idempotency key, and always this transaction.
+    private static bool IsOfBench(TransactionDocument? document) =>
+        document is { If: [{ Exists: true, Key: { } first }, { Exists: true }], Then: [{ Op: "put" }, { Op: "put" }], Else: null }
+        && first.StartsWith(BenchPrefix, StringComparison.Ordinal);
 
     // Programs send the exact form, which needs only one pass. For a string, the serializer would take three times its length from
     // .NET's shared pool, which then keeps such a buffer for each thread.
@@ -46,20 +61,16 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
         {
             return JsonSerializer.Deserialize(text, type);
         }
-        catch (JsonException exact) when (exact.InnerException is not JsonException)
+        catch (JsonException exact)
         {
             try
             {
                 using var typed = JsonDocument.Parse(text, TypedJson.Options);
                 return JsonSerializer.Deserialize(TypedJson.Normalize(typed.RootElement, type), type);
             }
-            catch (JsonException syntax) when (syntax.Path is null)
-            {
-                throw new ArgumentException($"The transaction is invalid in line {syntax.LineNumber + 1}: {syntax.Message}", syntax);
-            }
             catch (JsonException later) when (later.Path?.Equals(exact.Path, StringComparison.OrdinalIgnoreCase) == false)
             {
-                throw new ArgumentException($"The transaction is invalid at {later.Path}: {Explain(later)}", later);
+                throw new ArgumentException($"The transaction is invalid at {Excerpt.Of(later.Path)}: {Explain(later)}", later);
             }
             catch (Exception e) when (e is JsonException or InvalidOperationException)
             {
@@ -70,17 +81,18 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
     }
 
     // The serializer's own messages name .NET types.
-    private static string Explain(JsonException e) => e.InnerException is JsonException syntax ? syntax.Message : e.Path?.ToLowerInvariant().Split('.') switch
+    private static string Explain(JsonException e) => Excerpt.Of(e.Path).TrimEnd('.').ToLowerInvariant().Split('.') switch
     {
         ["$"] or [.., [.., ']']] => "this must be an object.",
         ["$", "if" or "then" or "else"] => "this must be a list, and must not appear twice.",
-        [_, _, "value" or "base64"] => "give one value in base64, or use the field text.",
+        [_, _, "value"] => NoValue,
+        [_, _, "base64"] => "give one value in base64, or use the field text.",
         [_, _, "key" or "text"] or [_, ['i', ..], "relation"] or [_, [not 'i', ..], "op"] => "give one string in quotes.",
         [_, ['i', ..], "version"] or [_, [not 'i', ..], "session" or "fence"] => "give one integer that is not negative.",
         [_, ['i', ..], "exists"] => "give either true or false.",
         [_, var field] => Unknown(field, "if", "then", "else"),
-        [_, ['i', ..], var field] => Unknown(field, "key", "version", "text", "base64", "value", "exists", "relation"),
-        [_, _, var field] => Unknown(field, "op", "key", "text", "base64", "value", "ttl", "session", "fence"),
+        [_, ['i', ..], var field] => Unknown(field, "key", "version", "text", "base64", "exists", "relation"),
+        [_, _, var field] => Unknown(field, "op", "key", "text", "base64", "ttl", "session", "fence"),
         _ => "this is not expected here.",
     };
 
@@ -104,24 +116,24 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
     }
 }
 
-/// <param name="Value">The same as <paramref name="Base64"/>.</param>
+/// <param name="Value">The name of <paramref name="Base64"/> in the CLI of 0.4.0.</param>
 internal sealed record CheckDocument(
     string? Key,
     ulong? Version = null,
-    byte[]? Value = null,
+    byte[]? Base64 = null,
     string? Text = null,
     bool? Exists = null,
     string? Relation = null,
-    byte[]? Base64 = null)
+    byte[]? Value = null)
 {
     // In the order of RegisterRelation.
     private static readonly string[] Relations = ["=", "!=", "<", ">"];
 
-    public RegisterCheck ToCheck()
+    public RegisterCheck ToCheck(bool takesValue)
     {
         var key = Key ?? throw new ArgumentException("The key is missing.");
         var relation = (RegisterRelation)Array.IndexOf(Relations, QueryValues.Choice("relation", Relation is null or "==" ? "=" : Relation, Relations));
-        return (Version, WordsInBase64.Either(Value, Base64), Text, Exists) switch
+        return (Version, TransactionDocument.BytesOf(Base64, Value, takesValue), Text, Exists) switch
         {
             ({ } version, null, null, null) => RegisterCheck.Version(key, version, relation),
             (null, { } value, null, null) => RegisterCheck.Value(key, value, relation),
@@ -133,22 +145,22 @@ internal sealed record CheckDocument(
     }
 }
 
-/// <param name="Value">The same as <paramref name="Base64"/>.</param>
+/// <param name="Value">The name of <paramref name="Base64"/> in the CLI of 0.4.0.</param>
 /// <param name="Ttl">Seconds, or a text with units.</param>
 internal sealed record StepDocument(
     string? Op,
     string? Key,
-    byte[]? Value = null,
+    byte[]? Base64 = null,
     string? Text = null,
     JsonElement? Ttl = null,
     ulong? Session = null,
     ulong? Fence = null,
-    byte[]? Base64 = null)
+    byte[]? Value = null)
 {
-    public RegisterStep ToStep()
+    public RegisterStep ToStep(bool takesValue)
     {
         var key = Key ?? throw new ArgumentException("The key is missing.");
-        var bytes = WordsInBase64.Either(Value, Base64);
+        var bytes = TransactionDocument.BytesOf(Base64, Value, takesValue);
         var isBare = bytes is null && this is { Text: null, Ttl: null, Session: null };
         var op = Op?.ToUpperInvariant() switch { "SET" => "put", "DEL" => "delete", _ => Op ?? "" };
         return QueryValues.Choice("op", op, ["get", "put", "delete"]) switch

@@ -28,6 +28,6 @@ internal sealed class ActivityRoute(RecentActivity activity)
         const long Max = 253_402_300_799_999;
         return RequestTarget.Parameter(context, "after") is not { } text ? 0
             : long.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var at) && at <= Max ? at
-            : throw new ArgumentException($"after: '{text}' is no time in milliseconds since 1970.");
+            : throw new ArgumentException($"after: '{Excerpt.Of(text)}' is no time in milliseconds since 1970.");
     }
 }

@@ -16,7 +16,9 @@ internal sealed class DecisionRoute(IDecisions decisions, TimeProvider time, Can
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     public void Map(IEndpointRouteBuilder app) =>
-        Resource.Map(app, Prefix, Rule.Key, hasName: true).GetAndHead(ReadAsync, RequestInputs.Query("wait")).Post(DecideAsync);
+        Resource.Map(app, Prefix, Rule.Key, hasName: true)
+            .GetAndHead(ReadAsync, RequestInputs.Query("wait"))
+            .Post(DecideAsync, RequestInputs.Body);
 
     private async Task<Problem?> ReadAsync(HttpContext context)
     {
@@ -54,7 +56,8 @@ internal sealed class DecisionRoute(IDecisions decisions, TimeProvider time, Can
     {
         ( >= 0 and var seconds, _) when (double)seconds <= Decision.Wait.MaxTimeout.TotalSeconds => TimeSpan.FromSeconds((double)seconds),
         (null, { } waits) => waits ? Timeout.InfiniteTimeSpan : TimeSpan.Zero,
-        _ => throw new ArgumentException($"wait: '{text}' is no time of up to 30 days. Write seconds, or a time such as 500ms, 10s or 5m."),
+        _ => throw new ArgumentException(
+            $"wait: '{Excerpt.Of(text)}' is no time of up to 30 days. Write seconds, or a time such as 500ms, 10s or 5m."),
     };
 
     private async Task<Problem?> DecideAsync(HttpContext context)

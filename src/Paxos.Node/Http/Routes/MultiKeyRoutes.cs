@@ -1,6 +1,7 @@
 using Paxos.Actors.Clients;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Node.Http;
 
@@ -24,7 +25,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
     {
         all.Delete(context => DeleteAsync(context, StoreOf(context).DeletePrefixAsync), OfPrefix);
         Resource.Map(app, Fences, Rule.CurrentUser).Delete(context => DeleteAsync(context, StoreOf(context).ForgetFencingTokensAsync), OfPrefix);
-        Resource.Map(app, Transactions, Rule.CurrentUser).Post(TransactAsync, Keyed);
+        Resource.Map(app, Transactions, Rule.CurrentUser).Post(TransactAsync, Keyed with { TakesBody = true });
         Resource.Map(app, Sessions, Rule.CurrentUser)
             .GetAndHead(ListAsync, RequestInputs.Query("after", "limit"))
             .Post(OpenAsync, RequestInputs.Query("timeout"));
@@ -33,21 +34,12 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
 
     private static async Task<Problem?> DeleteAsync(HttpContext context, Func<string, string?, CancellationToken, Task<long>> delete)
     {
-        RefuseIgnoredInputs(context);
         var prefix = RequestTarget.Parameter(context, "prefix") ?? "";
-        var isAll = RequestTarget.Parameter(context, "all") is { } text
-            && (QueryValues.Boolean(text) ?? throw new ArgumentException($"all: '{text}' is neither true nor false."));
+        var isAll = QueryValues.Flag(context, "all");
         if (prefix.Length == 0 && !isAll)
             return Problem.BadRequest("The prefix is empty. To delete everything, add all=true.");
         var count = await delete(prefix, RegisterInputs.IdempotencyKey(context), context.RequestAborted);
         return await Json.AnswerAsync(context, new DeletedDocument(count), Json.Http.DeletedDocument);
-    }
-
-    // The client may rely on that input to limit the change, as with If-Match or limit=1.
-    public static void RefuseIgnoredInputs(HttpContext context)
-    {
-        if (context.Response.Headers[RequestInputs.WarningHeader] is [{ } warning, ..])
-            throw new ArgumentException($"Nothing was applied, because the request has an input without effect. {warning.Replace("was ignored", "is not supported")}");
     }
 
     private static ulong SessionOf(HttpContext context) => RegisterInputs.Number("session", RequestTarget.Rest(context));
@@ -56,12 +48,10 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
 
     private async Task<Problem?> TransactAsync(HttpContext context)
     {
-        RefuseIgnoredInputs(context);
         if (await RequestBody.ReadAsync(context, TransactionDocument.MaxBytes) is not { } body)
             return Problem.TransactionTooLarge(TransactionDocument.MaxBytes);
-        List<string> warnings = [];
-        var transaction = TransactionDocument.Parse(body, warnings.Add);
-        warnings.ForEach(warning => RequestInputs.Warn(context, warning));
+        var isFromCli = TransientKeys.IsOfCli($"{context.Request.Headers[RepeatHeaders.IdempotencyKey]}");
+        var transaction = TransactionDocument.Parse(body, isFromCli);
         var (key, memory) = (RegisterInputs.IdempotencyKey(context), RequestMemory.Of(context));
         // The items of a long transaction, and their results, need several times the memory of their text.
         var itemBytes = ItemBytes * Math.Max(0, transaction.If.Count + transaction.Then.Count + transaction.Else.Count - FreeItems);
@@ -74,8 +64,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
             memory.ReserveForApplied(readBytes);
         else
             memory.Reserve(readBytes);
-        var answer = new TransactionAnswer(result.Succeeded, result.Revision, result.Results, warnings.Count > 0 ? warnings : null);
-        return await Json.AnswerAsync(context, answer, Json.Http.TransactionAnswer);
+        return await Json.AnswerAsync(context, result, Json.Http.RegisterTransactionResult);
     }
 
     private async Task<Problem?> ListAsync(HttpContext context)
@@ -90,12 +79,9 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
 
     private async Task<Problem?> OpenAsync(HttpContext context)
     {
-        RefuseIgnoredInputs(context);
         var text = RequestTarget.Parameter(context, "timeout");
         if ((text is null ? DefaultTimeoutSeconds : QueryValues.Seconds(text)) is not ({ } seconds and >= 1 and <= TimeSpan.SecondsPerDay))
-            return Problem.BadRequest($"timeout: '{text}' must be a duration between 1 second and 1 day.");
-        if (context.Request.ContentLength > 0)
-            return Problem.BadRequest("This request takes no body. Give the timeout as a parameter, like ?timeout=15s.");
+            return Problem.BadRequest($"timeout: '{Excerpt.Of(text)}' must be a duration between 1 second and 1 day.");
         var id = await StoreOf(context).CreateSessionAsync((ulong)Math.Ceiling(seconds * TimeSpan.MillisecondsPerSecond), context.RequestAborted);
         context.Response.StatusCode = StatusCodes.Status201Created;
         context.Response.Headers.Location = $"{Sessions}/{id}";

@@ -26,7 +26,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
             new MultiKeyRoutes(replicated).Map(app, all);
         Resource.Map(app, Prefix, Rule.Key, hasName: true)
             .GetAndHead(ReadAsync, new(["consistency", "watch"], [.. Conditions, RegisterWatch.LastEventId]))
-            .Put(WriteAsync, new(["ttl", "session", "fence", Keep], [.. Conditions, .. RepeatHeaders.WithKey]))
+            .Put(WriteAsync, new(["ttl", "session", "fence", Keep], [.. Conditions, .. RepeatHeaders.WithKey]) { TakesBody = true })
             .Delete(DeleteAsync, new(["fence"], [.. Conditions, .. RepeatHeaders.WithKey]));
     }
 
@@ -83,8 +83,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
             Ttl = RegisterInputs.Ttl(RequestTarget.Parameter(context, "ttl")),
             Session = RegisterInputs.Number(context, "session"),
         };
-        if (RequestTarget.Parameter(context, Keep) is { } keep
-            && (QueryValues.Boolean(keep) ?? throw new ArgumentException($"{Keep}: '{keep}' is neither true nor false.")))
+        if (QueryValues.Flag(context, Keep))
         {
             if (options.Condition is not { Versions: null, Version: { } version })
                 return Problem.BadRequest($"{Keep} needs the header If-Match with one version.");
@@ -130,7 +129,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
 
     private static bool IsWatch(HttpContext context) => RequestTarget.Parameter(context, "watch") is { } text && QueryValues.Boolean(text) switch
     {
-        null => throw new ArgumentException($"watch: '{text}' is neither true nor false."),
+        null => throw new ArgumentException($"watch: '{Excerpt.Of(text)}' is neither true nor false."),
         // A response to HEAD has no body.
         true when !HttpMethods.IsGet(context.Request.Method) => throw new ArgumentException("watch: use GET."),
         { } isWatch => isWatch,

@@ -90,6 +90,7 @@ internal sealed class RegisterWatch(
             return null;
         return WatchPosition.TryParse(given, out var position)
             ? position
-            : throw new ArgumentException($"{LastEventId}: '{given}' is no revision or position. Send the whole id of an event.");
+            : throw new ArgumentException(
+                $"{LastEventId}: '{Excerpt.Of(given)}' is no revision or position. Send the whole id of an event.");
     }
 }

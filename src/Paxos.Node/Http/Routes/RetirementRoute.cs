@@ -15,19 +15,14 @@ internal sealed class RetirementRoute(IPaxos paxos, AuditLog audit)
 
     public async Task<Problem?> RetireAsync(HttpContext context)
     {
-        // The client may take such an input for a dry run.
-        MultiKeyRoutes.RefuseIgnoredInputs(context);
         var prefix = RequestTarget.Parameter(context, "prefix")
             ?? throw new ArgumentException("The parameter 'prefix' is missing. Nothing was retired.");
-        var (below, isDryRun) = (RequestTarget.Parameter(context, "below"), Flag(context, "dry-run"));
+        var (below, isDryRun) = (RequestTarget.Parameter(context, "below"), QueryValues.Flag(context, "dry-run"));
         CallerCheck.Demand(Caller.Of(context)?.User, Access.Admin, prefix, isPrefix: true);
-        var call = paxos.RetireDecisionsAsync(prefix, below, Flag(context, "force"), isDryRun, context.RequestAborted);
+        var call = paxos.RetireDecisionsAsync(prefix, below, QueryValues.Flag(context, "force"), isDryRun, context.RequestAborted);
         var what = UntrustedText.Printable($"retired {new RetiredRange(prefix, below)}", int.MaxValue);
         var found = await (isDryRun ? call : audit.RecordAsync(context, what, call, _ => true));
         var document = new RetirementDocument(prefix, below, Retired: !isDryRun, found.Count, found.Newest, found.Refusal);
         return await Json.AnswerAsync(context, document, Json.Http.RetirementDocument);
     }
-
-    private static bool Flag(HttpContext context, string name) => RequestTarget.Parameter(context, name) is { } text
-        && (QueryValues.Boolean(text) ?? throw new ArgumentException($"{name}: '{text}' is neither true nor false. Nothing was retired."));
 }

@@ -34,7 +34,9 @@ internal sealed class ScenarioRoutes
 
     public void Map(IEndpointRouteBuilder app)
     {
-        Resource.Map(app, All, Rule.User).GetAndHead(ListAsync).Post(PlayBodyAsync, RequestInputs.Query("protocol"));
+        Resource.Map(app, All, Rule.User)
+            .GetAndHead(ListAsync)
+            .Post(PlayBodyAsync, RequestInputs.Query("protocol") with { TakesBody = true, OnlyReads = true });
         Resource.Map(app, Prefix, Rule.User).GetAndHead(PlayBuiltInAsync, RequestInputs.Query("protocol", "what-if"));
     }
 
@@ -48,7 +50,7 @@ internal sealed class ScenarioRoutes
     {
         var name = RequestTarget.Rest(context);
         if (ScenarioLibrary.Open(name) is not { } scenario)
-            return Problem.NotFound($"There is no scenario '{name}'. {All} lists them.");
+            return Problem.NotFound($"There is no scenario '{Excerpt.Of(name)}'. {All} lists them.");
         if (WhatIfOf(context, scenario) is not { } recorded)
             return await PlayAsync(context, () => scenario);
         RequestInputs.Query("protocol").WarnIfPresent(context, "what-if returns a recording");
@@ -80,7 +82,7 @@ internal sealed class ScenarioRoutes
     {
         var protocol = RequestTarget.Parameter(context, "protocol")?.Trim().ToLowerInvariant();
         if (protocol is not null && !ProtocolNames.All.Contains(protocol))
-            return Problem.BadRequest($"'{protocol}' is no protocol. The protocols: {string.Join(", ", ProtocolNames.All)}.");
+            return Problem.BadRequest($"'{Excerpt.Of(protocol)}' is no protocol. The protocols: {string.Join(", ", ProtocolNames.All)}.");
         try
         {
             if (Interlocked.Increment(ref waiting) > MaxWaiting)
@@ -102,7 +104,7 @@ internal sealed class ScenarioRoutes
         }
         catch (ScenarioException e)
         {
-            return Problem.BadRequest($"Line {e.Line}: {e.Reason}.");
+            return Problem.BadRequest($"Line {e.Line}: {Excerpt.OfMessage(e.Reason)}.");
         }
         finally
         {

@@ -18,12 +18,13 @@ internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers,
     private const string JustChanged = "has just been changed. Look at it again.";
 
     private static readonly RequestInputs Keyed = new([], RepeatHeaders.WithKey);
+    private static readonly RequestInputs KeyedBody = Keyed with { TakesBody = true };
 
     public void Map(IEndpointRouteBuilder app)
     {
         Resource.Map(app, All, Rule.SomeAdmin).GetAndHead(ListAsync);
-        Resource.Map(app, Prefix, Rule.SomeAdmin, hasName: true).Put(AddAsync, Keyed).Delete(RemoveAsync, Keyed);
-        Resource.Map(app, Permissions, Rule.SomeAdmin, hasName: true).Put(SetAsync, Keyed);
+        Resource.Map(app, Prefix, Rule.SomeAdmin, hasName: true).Put(AddAsync, KeyedBody).Delete(RemoveAsync, Keyed);
+        Resource.Map(app, Permissions, Rule.SomeAdmin, hasName: true).Put(SetAsync, KeyedBody);
     }
 
     /// <summary>Maps the paths on a node that has no users, to say why they do not exist.</summary>
@@ -49,7 +50,7 @@ internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers,
         var name = RequestTarget.Name(context);
         var user = await JsonBody.ReadAsync(context, Json.Http.User, MaxBytes);
         if (!string.IsNullOrEmpty(user.Name) && user.Name != name)
-            RequestInputs.Warn(context, "The field 'name' was ignored, because the path names the user.");
+            RequestInputs.ReportUnused(context, "field 'name'", "the path names another user.");
         user = user with { Name = name, TokenHash = user.TokenHash?.Trim().ToLowerInvariant() };
         if (user.Problem is { } wrong)
             return Problem.BadRequest(wrong);
@@ -61,8 +62,6 @@ internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers,
     {
         var name = RequestTarget.Name(context);
         var given = await JsonBody.ReadAsync(context, Json.Http.PermissionsDocument, MaxBytes);
-        // A misspelled field would take permissions away.
-        MultiKeyRoutes.RefuseIgnoredInputs(context);
         var wanted = new User { Name = name, Read = given.Read!, Write = given.Write!, Admin = given.Admin! };
         if (wanted.Problem is { } wrong)
             return Problem.BadRequest(wrong);

@@ -32,7 +32,7 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
             return;
         }
         var routes = new ZooKeeperRoutes(admin);
-        import.Get(routes.DescribeTargetAsync).Post(routes.ImportAsync);
+        import.Get(routes.DescribeTargetAsync).Post(routes.ImportAsync, RequestInputs.Body);
         // ZooKeeper's own access control lists do not apply here.
         Resource.Map(app, Nodes, Rule.Admin).GetAndHead(routes.ReadAsync, RequestInputs.Query("path", "after"));
         Resource.Map(app, All, Rule.ReadAll).GetAndHead(routes.RunCommandAsync);
@@ -63,7 +63,7 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
             return Problem.Unavailable(Problem.Forming, "This node has not started yet.");
         var path = RequestTarget.Parameter(context, "path") ?? "/";
         if (await server.ReadAsync(path, context.RequestAborted) is not var (node, names))
-            return Problem.NotFound($"ZooKeeper's tree has no node '{path}'.{(path is ['/', .., not '/'] ? "" : " A path begins with a slash, and does not end with one.")}");
+            return Problem.NotFound($"ZooKeeper's tree has no node '{Excerpt.Of(path)}'.{(path is ['/', .., not '/'] ? "" : " A path begins with a slash, and does not end with one.")}");
         RequestMemory.Of(context).Reserve(node.Data?.Length ?? 0);
         var after = RequestTarget.Parameter(context, "after") ?? "";
         names.Sort(StringComparer.Ordinal);

@@ -23,7 +23,9 @@ internal static class TransientKeys
     private static readonly SearchValues<char> UpperHex = SearchValues.Create("0123456789ABCDEF");
 
     public static bool Includes(string key) =>
-        key.StartsWith(Prefix, StringComparison.Ordinal) || Has(key, CliPrefix, 32, LowerHex) || Has(key, ImportPrefix, 26, UpperHex);
+        key.StartsWith(Prefix, StringComparison.Ordinal) || IsOfCli(key) || Has(key, ImportPrefix, 26, UpperHex);
+
+    public static bool IsOfCli(string key) => Has(key, CliPrefix, 32, LowerHex);
 
     /// <summary>Returns the key of a user's scope in a form that is transient if the original key is.</summary>
     public static string Mark(string scoped, string original) => Includes(original) ? ScopedMark + scoped : scoped;

@@ -60,7 +60,7 @@ public sealed class HttpServerTests : IAsyncLifetime, IDisposable
     [InlineData("a%20b+c", "a b+c")]
     [InlineData("100%25", "100%")]
     [InlineData("%2525", "%25")]
-    [InlineData("name?query=ignored", "name")]
+    [InlineData("name?", "name")]
     public async Task A_name_is_the_rest_of_the_raw_target_decoded_once(string target, string name)
     {
         Assert.StartsWith("HTTP/1.1 200", await SendRawAsync($"POST /v1/decisions/{target}", "x"));

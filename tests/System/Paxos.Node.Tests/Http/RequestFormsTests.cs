@@ -160,18 +160,12 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
     [InlineData("GET /v1/registers/a Last-Event-ID: 1", 200, "lacks watch=true")]
     [InlineData("GET /v1/registers?watch&limit=1", 200, "'limit' was ignored")]
     [InlineData("GET /v1/registers?prefix=/a", 200, "begins with a slash")]
-    [InlineData("PUT /v1/registers/a?token=eyJhbGci", 200, "'token' was ignored")]
-    [InlineData("PUT /v1/registers/a?ttl=5&expiry=5", 200, "'expiry' was ignored")]
     [InlineData("GET /v1/registers/a?token=3", 200, "'token' was ignored")]
     [InlineData("PUT /v1/registers/a If-Match: W/\"1\"", 412, "weak ETag")]
-    [InlineData("DELETE /v1/registers/a?prefix=true", 204, "'prefix' was ignored")]
-    [InlineData("DELETE /v1/registers/a {}", 204, "body was ignored")]
-    [InlineData("POST /v1/decisions/d?ttl=1 blue", 200, "'ttl' was ignored")]
+    [InlineData("POST /v1/scenarios?_=1 log a", 200, "'_' was ignored")]
     [InlineData("GET /v1/status If-Match: *", 200, "'If-Match' was ignored")]
     [InlineData("GET /v1/scenarios/1?what-if=true", 200, "no recording")]
-    [InlineData("""POST /v1/leader {"id":"a","force":true}""", 200, "'force' was ignored")]
-    [InlineData("""PUT /v1/users/ann {"name":"bob","read":["a"]}""", 204, "'name' was ignored")]
-    public async Task An_input_without_effect_gets_a_warning(string request, int status, string warning)
+    public async Task An_input_without_effect_on_a_read_gets_a_warning(string request, int status, string warning)
     {
         var result = await SendAsync(request);
 
@@ -194,15 +188,11 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
     [InlineData("""PUT /v1/users/ann {"read":"a,b"}""", 400, "'read' has the wrong type")]
     [InlineData("""PUT /v1/users/ann {"admin":""}""", 400, "'admin' has the wrong type")]
     [InlineData("""PUT /v1/users/ann {"admin":true}""", 400, "'admin' has the wrong type")]
-    [InlineData("PUT /v1/registers/a?fencing_token=3", 400, "Did you mean 'fence'?")]
-    [InlineData("DELETE /v1/registers/a?token=3", 400, "Did you mean 'fence'?")]
-    [InlineData("PUT /v1/registers/a X-Fencing-Token: 3", 400, "Did you mean 'fence'?")]
-    [InlineData("PUT /v1/registers/a?sessionId=3", 400, "Did you mean 'session'?")]
-    [InlineData("PUT /v1/registers/a Paxos-TTL: 5", 400, "Did you mean 'ttl'?")]
-    [InlineData("DELETE /v1/registers/a?version=3", 400, "Did you mean 'If-Match'? It is a header.")]
-    [InlineData("DELETE /v1/registers/a?version=%223%22", 400, "Did you mean 'If-Match'?")]
     [InlineData("""PUT /v1/users/ann {"admin":[false]}""", 400, "wrong type")]
-    [InlineData("POST /v1/decisions/d?fence=3 blue", 400, "Only the write of a register")]
+    [InlineData("""PUT /v1/users/ann {"name":"bob","read":["a"]}""", 400, "the path names another user")]
+    [InlineData("PUT /v1/registers/a?fencing_token=3", 400, "takes only ttl, session, fence")]
+    [InlineData("PUT /v1/registers/a X-Fencing-Token: 3", 400, "Its parameters are ttl, session, fence")]
+    [InlineData("POST /v1/decisions/d If-None-Match: *\nblue", 400, "header 'If-None-Match'")]
     public async Task A_refusal_names_its_cause(string request, int status, string cause)
     {
         var result = await SendAsync(request);
@@ -229,19 +219,6 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
     [InlineData("""POST /v1/leader {"id":1}""", """POST /v1/leader {"id":"1"}""")]
     public async Task A_form_with_one_meaning_works(string typed, string exact) =>
         Assert.Equal(await SendAsync(exact), await SendAsync(typed));
-
-    [Fact]
-    public async Task A_word_in_the_field_value_gets_a_warning_in_the_header_and_the_body()
-    {
-        var result = await SendAsync("""POST /v1/transactions {"if":[{"key":"door","value":"open"}]}""", real: real);
-        Assert.All([result.Warnings, result.Body], text => Assert.Contains("if[0]: the value 'open' is read as base64", text));
-    }
-
-    [Theory]
-    [InlineData("DELETE /v1/registers?prefix=a If-Version: 1")]
-    [InlineData("POST /v1/transactions Paxos-Session: 1\n{}")]
-    public async Task A_change_of_many_keys_refuses_a_guard_that_it_does_not_take(string request) =>
-        Assert.Contains("is not supported", (await SendAsync(request, real: real)).Body);
 
     // HEAD has the handler of GET.
     private static Form[] RepeatForms(string operation, string request) =>

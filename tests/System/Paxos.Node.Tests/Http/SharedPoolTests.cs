@@ -23,21 +23,21 @@ public sealed class SharedPoolTests
     {
         var value = new byte[length];
         new Random(length).NextBytes(value);
-        var answer = new TransactionAnswer(true, 1, [new RegisterStepResult("a", 1, value), new RegisterStepResult("b", 0, null)], null);
+        var answer = new RegisterTransactionResult(true, 1, [new RegisterStepResult("a", 1, value), new RegisterStepResult("b", 0, null)]);
         using var buffers = new SocketBuffers();
         var pipe = new Pipe(new PipeOptions(buffers));
 
         var largest = LargestRental(() =>
         {
             using var writer = new Utf8JsonWriter(pipe.Writer);
-            JsonSerializer.Serialize(writer, answer, Json.Http.TransactionAnswer);
+            JsonSerializer.Serialize(writer, answer, Json.Http.RegisterTransactionResult);
         });
 
         Assert.InRange(largest, 0, SocketBuffers.BufferBytes);
         pipe.Writer.Complete();
         Assert.True(pipe.Reader.TryRead(out var written));
         Assert.Equal(JsonSerializer.Serialize(answer, JsonSerializerOptions.Web), Encoding.UTF8.GetString(written.Buffer));
-        var read = JsonSerializer.Deserialize(written.Buffer.ToArray(), Json.Http.TransactionAnswer)!;
+        var read = JsonSerializer.Deserialize(written.Buffer.ToArray(), Json.Http.RegisterTransactionResult)!;
         Assert.Equal(value, read.Results[0].Value!.Value.ToArray());
     }
 
@@ -47,7 +47,7 @@ public sealed class SharedPoolTests
         var steps = Enumerable.Range(0, 10_000).Select(i => new { op = "put", key = $"table/{i}", text = "x" });
         var body = JsonSerializer.SerializeToUtf8Bytes(new { then = steps });
 
-        var largest = LargestRental(() => Assert.Equal(10_000, TransactionDocument.Parse(body, Assert.Fail).Then.Count));
+        var largest = LargestRental(() => Assert.Equal(10_000, TransactionDocument.Parse(body).Then.Count));
 
         Assert.InRange(largest, 0, SocketBuffers.BufferBytes);
     }

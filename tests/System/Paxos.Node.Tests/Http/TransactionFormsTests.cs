@@ -6,20 +6,56 @@ namespace Paxos.Node.Tests.Http;
 
 public sealed class TransactionFormsTests
 {
-    private readonly List<string> warnings = [];
+    private const string OfBench = "{'if':[{'key':'bench/1','exists':true},{'key':'bench/2','exists':true}],"
+        + "'then':[{'op':'put','key':'bench/1','value':'open'},{'op':'put','key':'bench/2','value':'open'}]}";
 
     [Theory]
-    [InlineData("value", "open done true 1000 OPEN worker01 notReady jobs/new 3600 10ms k8sprod1 isOK", true)]
-    [InlineData("value", "b3Blbg== YWJj /wD+ x9Qk 5pel5pys", false)]
-    [InlineData("base64", "open 1000", false)]
-    public void Base64_is_decoded_and_only_a_word_in_the_field_value_gets_a_warning(string field, string texts, bool warns)
+    [InlineData("{'then':[{'op':'put','key':'k','base64':'open'}]}", false)]
+    [InlineData("{'if':[],'then':[{'op':'put','key':'k','value':'open','fence':3}],'else':[{'op':'get','key':'k'}]}", true)]
+    [InlineData(OfBench, false)]
+    public void Bytes_come_from_the_field_base64_or_from_the_CLI_of_the_last_release(string json, bool isFromCli) =>
+        Assert.Equal(Convert.FromBase64String("open"), ((RegisterCommand.Put)Parse(json, isFromCli).Then[0]).Value.Bytes.ToArray());
+
+    [Theory]
+    [InlineData("{'then':[@]}", "{},", 690_000, "more than 10000")]
+    [InlineData("{'else':[@]}", "{'op':'get','key':1},", 70_000, "more than 10000")]
+    [InlineData("{'if':[@],'then':[@]}", "{'key':'k'},", 5001, "more than 10000")]
+    [InlineData("{'then':[{'ttl':[@]}]}", "0,", 900_000, "nested")]
+    [InlineData("{'then':[{@}]}", "'key':1,", 200_000, "too many fields")]
+    [InlineData("{'then':{@}}", "'key':1,", 200_000, "too many fields")]
+    [InlineData("{@}", "'if':[],", 200_000, "too many fields")]
+    [InlineData("[@]", "0,", 900_000, "must be an object")]
+    public void A_transaction_with_too_many_parts_is_refused_before_it_is_built(string json, string part, int count, string says)
     {
-        foreach (var text in texts.Split(' '))
-        {
-            var put = (RegisterCommand.Put)Parse($"{{'then':[{{'op':'put','key':'k','{field}':'{text}'}}]}}").Then[0];
-            Assert.Equal(Convert.FromBase64String(text), put.Value.Bytes.ToArray());
-            Assert.Equal((text, warns), (text, warnings.Exists(warning => warning.Contains($"'{text}'"))));
-        }
+        var body = BodyOf(json.Replace("@", string.Concat(Enumerable.Repeat(part, count)), StringComparison.Ordinal));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var refusal = Assert.Throws<ArgumentException>(() => TransactionDocument.Parse(body));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+        Assert.Contains(says, refusal.Message);
+    }
+
+    [Fact]
+    public void Both_branches_may_have_the_largest_length()
+    {
+        var steps = string.Join(',', Enumerable.Range(0, 9999).Select(i => $"{{'op':'get','key':'{i}'}}"));
+        Assert.Null(Parse($"{{'if':[{{'key':'k','exists':true}}],'then':[{steps}],'else':[{steps}]}}").Problem);
+    }
+
+    [Theory]
+    [InlineData("{'@':[]}")]
+    [InlineData("{'then':[{'@':1}]}")]
+    [InlineData("{'then':[{'key':1,'@':1}]}")]
+    [InlineData("{'then':[{'op':'@','key':'k'}]}")]
+    [InlineData("{'then':[{'op':'put','key':'k','text':'','ttl':'@'}]}")]
+    [InlineData("{'if':[{'key':'k','version':1,'relation':'@'}]}")]
+    [InlineData("{'then':t@}")]
+    public void An_error_quotes_only_the_start_of_a_long_field(string json)
+    {
+        var longer = json.Replace("@", new string('x', 1_000_000), StringComparison.Ordinal);
+        var refusal = Assert.Throws<ArgumentException>(() => Parse(longer));
+        Assert.InRange(refusal.Message.Length, 1, 400);
     }
 
     [Fact]
@@ -32,11 +68,14 @@ public sealed class TransactionFormsTests
     [InlineData("{'then':[{'op':'put','key':'k','text':{}}]}", "$.then[0].text")]
     [InlineData("{'then':{'op':'put','key':'k','text':'v','fencing_token':3}}", "$.then[0].fencing_token")]
     [InlineData("{'if':[{'key':'k','exists':''}]}", "$.if[0].exists")]
-    [InlineData("{'if':[{'key':'k','value':'YWJj','base64':'YWJj'}]}", "if[0]: Give only one")]
+    [InlineData("{'if':[{'key':'k','value':'YWJj'}]}", "if[0]: Use the field text")]
+    [InlineData("{'then':[{'op':'put','key':'k','value':'open'}]}", "then[0]: Use the field text")]
     [InlineData("{'then':{'op':'get' 'key':'a'}}", "Expected either ','")]
     public void Any_other_form_is_refused_with_its_field(string json, string says) =>
         Assert.Contains(says, Assert.Throws<ArgumentException>(() => Parse(json)).Message);
 
-    private RegisterCommand.Transaction Parse(string json) =>
-        TransactionDocument.Parse(Encoding.UTF8.GetBytes(json.Replace('\'', '"')), warnings.Add).ToCommand();
+    private static byte[] BodyOf(string json) => Encoding.UTF8.GetBytes(json.Replace('\'', '"'));
+
+    private static RegisterCommand.Transaction Parse(string json, bool isFromCli = false) =>
+        TransactionDocument.Parse(BodyOf(json), isFromCli).ToCommand();
 }
