@@ -23,13 +23,15 @@ internal static class DoubtfulInput
     {
         if (parsed.Action is HelpAction)
             return;
-        // The arguments of a lock are those of another program.
-        foreach (var (argument, word) in OptionsTakenAsArguments(parsed).Where(_ => parsed.CommandResult.Command.Name != LockCommand.Name))
+        // The last words of a lock are those of another program.
+        var command = parsed.CommandResult.Command;
+        var foreign = command.Name == LockCommand.Name ? parsed.GetResult(command.Arguments[^1])?.Tokens.Count ?? 0 : 0;
+        foreach (var (argument, word) in OptionsTakenAsArguments(parsed).Where(_ => foreign == 0))
             terminal.Doubt($"{ParseProblems.NoOption(parsed, word)} If it is {argument.Name}, put -- before it, after all options.");
         foreach (var result in parsed.CommandResult.Children)
         {
             if (result is OptionResult { Implicit: false } option && terminal.IsWrite)
-                CheckOption(option, args);
+                CheckOption(option, args[..^foreign]);
             if (result is OptionResult { Option: PathOption } or ArgumentResult { Argument: PathArgument } && result.Tokens is [var path])
                 Paths.DoubtDash(path.Value, terminal.Doubt);
         }

@@ -27,4 +27,14 @@ public sealed class LockArgumentsTests
         Assert.Equal("job", parsed.GetValue((Argument<string>)arguments[0]));
         Assert.Equal(command.Split(' '), parsed.GetValue((Argument<string[]>)arguments[1]));
     }
+
+    [Theory]
+    [InlineData("lock job --timeout 5 no-such-program --timeout=")]
+    [InlineData("lock --wait=5 job no-such-program --wait= --wait")]
+    public async Task The_words_of_the_command_are_not_checked_as_options(string line)
+    {
+        var run = await CommandLineRun.Of(process => process, line.Split(' '));
+
+        Assert.True(run.ExitCode == ExitCode.CommandNotFound, $"{run}");
+    }
 }
