@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Paxos.Actors.Registers.Json;
 
 namespace Paxos.Actors.Registers;
 

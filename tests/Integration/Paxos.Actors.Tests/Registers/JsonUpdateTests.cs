@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Registers;
-using Paxos.Actors.Registers.Json;
 
 namespace Paxos.Actors.Tests;
 

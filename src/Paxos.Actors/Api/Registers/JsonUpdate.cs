@@ -1,7 +1,8 @@
 using System.Text.Json;
+using Paxos.Actors.Registers.Json;
 using Paxos.Remoting;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>Applies to the stored JSON only what an update's function has changed.</summary>
 /// <remarks>Invariant: the result reads as the value that the function has returned.</remarks>
