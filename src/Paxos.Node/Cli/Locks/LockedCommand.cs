@@ -64,7 +64,7 @@ internal sealed class LockedCommand : IDisposable
     /// <param name="margin">The time from the loss of the lock until another process can get it.</param>
     /// <param name="signals">Signals that this process has received. They are passed on to the command.</param>
     /// <param name="awaitsChildren">True: also waits for the processes that the command leaves behind.</param>
-    /// <returns>The exit code of the command. Null: the lock was lost.</returns>
+    /// <returns>The exit code of the command, or of a signal that has cut its background work short. Null: the lock was lost.</returns>
     public async Task<int?> RunAsync(IHeldLock held, TimeSpan margin, ConcurrentQueue<PosixSignal> signals, bool awaitsChildren)
     {
         var pause = margin / 20 < LongestPause ? margin / 20 : LongestPause;
@@ -72,9 +72,16 @@ internal sealed class LockedCommand : IDisposable
         var heldAt = Stopwatch.GetTimestamp();
         // The first process may end before the others. If the command is to end, the lock is held until all of them have ended.
         var (isEnding, isTerminated) = (false, false);
-        var isWatched = true;
+        var (isWatched, isCutShort) = (true, false);
+        PosixSignal? first = null;
         while (!process.HasExited || ((isEnding || awaitsChildren) && IsAnyLeft()))
         {
+            while (signals.TryDequeue(out var signal))
+            {
+                first ??= signal;
+                (isEnding, isCutShort) = (true, isCutShort || !isWatched || RunsOnlyInBackground());
+                Pass(signal);
+            }
             // The command's id may be given to another process, which the guard must not kill.
             if (isWatched && process.HasExited)
             {
@@ -83,11 +90,6 @@ internal sealed class LockedCommand : IDisposable
             }
             if (OperatingSystem.IsLinux())
                 ProcessTree.ReapOrphans(process.Id, guard?.Id);
-            while (signals.TryDequeue(out var signal))
-            {
-                isEnding = true;
-                Pass(signal);
-            }
             var now = Stopwatch.GetTimestamp();
             var isHeld = held.IsHeld;
             if (isHeld)
@@ -95,6 +97,7 @@ internal sealed class LockedCommand : IDisposable
             if (!isTerminated && (!isHeld || (isEnding && process.HasExited)))
             {
                 (isEnding, isTerminated) = (true, true);
+                isCutShort |= isHeld && process.ExitCode == 0 && RunsOnlyInBackground();
                 Signal(UnixSignals.Terminate);
             }
             // This process may have slept since it last held the lock. Then there is no time left for the command to end by itself.
@@ -103,7 +106,12 @@ internal sealed class LockedCommand : IDisposable
             await (process.HasExited ? Task.Delay(pause) : Task.WhenAny(exited, Task.Delay(pause)));
         }
         guard?.Dismiss();
-        return held.IsHeld ? process.ExitCode : null;
+        // A signal to the whole process group may have ended the background processes before it could be passed on.
+        if (!isWatched && signals.TryDequeue(out var late))
+            (first, isCutShort) = (first ?? late, true);
+        if (!held.IsHeld)
+            return null;
+        return isCutShort && first is { } cause ? UnixSignals.ExitCodeBase + UnixSignals.NumberOf(cause) : process.ExitCode;
     }
 
     public void Dispose()
@@ -129,18 +137,15 @@ internal sealed class LockedCommand : IDisposable
 
     private bool IsAnyLeft() => OperatingSystem.IsLinux() && ProcessTree.HasAny(guard?.Id);
 
+    private bool RunsOnlyInBackground() =>
+        OperatingSystem.IsLinux() && ProcessTree.Find(guard?.Id) is { Count: > 0 } running && !running.Contains(process.Id);
+
     private void Pass(PosixSignal signal)
     {
         // The terminal sends Ctrl-C to the command too. Some programs end at once if they get it twice.
         if (signal != PosixSignal.SIGTERM && (!OperatingSystem.IsLinux() || ProcessTree.HasTerminal))
             return;
-        Signal(signal switch
-        {
-            PosixSignal.SIGHUP => UnixSignals.Hangup,
-            PosixSignal.SIGINT => UnixSignals.Interrupt,
-            PosixSignal.SIGQUIT => UnixSignals.Quit,
-            _ => UnixSignals.Terminate,
-        });
+        Signal(UnixSignals.NumberOf(signal));
     }
 
     private void Signal(int signal)

@@ -17,6 +17,14 @@ internal static class UnixSignals
 
     private const nint DefaultAction = 0;
 
+    public static int NumberOf(PosixSignal signal) => signal switch
+    {
+        PosixSignal.SIGHUP => Hangup,
+        PosixSignal.SIGINT => Interrupt,
+        PosixSignal.SIGQUIT => Quit,
+        _ => Terminate,
+    };
+
     /// <summary>
     /// .NET ignores SIGPIPE, and a child would inherit that. exec resets a handled signal, so getpid serves as a harmless handler.
     /// </summary>

@@ -141,7 +141,7 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
             """));
 
     [Theory]
-    [InlineData("TERM", 5)]
+    [InlineData("TERM", 143)]
     [InlineData("KILL", 137)]
     public async Task A_signal_to_the_holder_ends_the_background_processes(string signal, int exitCode)
     {
