@@ -126,6 +126,11 @@ internal sealed record RequestInputs(IReadOnlyList<string> Parameters, IReadOnly
             if (IsWrite(context))
                 Warn(context, $"The header '{ApiHeaders.IdempotencyKey}' was ignored, because this request does not take it.");
         }
+        else if (name.Equals("Content-Encoding", StringComparison.OrdinalIgnoreCase))
+        {
+            if (!context.Request.Headers.GetCommaSeparatedValues(name).All(encoding => AreSame(encoding, "identity")))
+                ReportUnused(context, "header 'Content-Encoding'", "this API decodes no body. Send the body uncompressed.");
+        }
         else if (ApiHeaders.Includes(name, Headers))
         {
             var hint = Spelling.Hint(name, Headers) is { Length: > 0 } nearest

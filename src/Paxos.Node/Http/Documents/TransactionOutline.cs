@@ -1,9 +1,12 @@
+using System.Text;
 using System.Text.Json;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Node.Http;
 
-/// <summary>Checks the size of a transaction's JSON without building it, because its objects need far more memory than its text.</summary>
+/// <summary>
+/// Checks a transaction's JSON without building it. Its objects need far more memory than its text, and do not tell null from absent.
+/// </summary>
 internal static class TransactionOutline
 {
     private const int MaxLookups = RegisterCommand.Transaction.MaxLookups;
@@ -13,16 +16,20 @@ internal static class TransactionOutline
     // No valid transaction has such tokens. A few are left to the serializer, whose error names the field.
     private const int MaxStrayTokens = 100;
 
-    /// <exception cref="ArgumentException">The text is no JSON, or has more parts than a transaction can have.</exception>
+    /// <exception cref="ArgumentException">The text is no JSON, has a null guard, or has too many parts.</exception>
     public static void Check(ReadOnlySpan<byte> text)
     {
         var reader = new Utf8JsonReader(text, new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip });
         int lists = 0, checks = 0, steps = 0, items = 0, fields = 0, stray = 0;
         var isIf = false;
+        ReadOnlySpan<byte> field = [];
         try
         {
             while (reader.Read())
             {
+                if (reader.TokenType == JsonTokenType.Null && !field.IsEmpty)
+                    CheckNull(field, isIf);
+                field = reader.TokenType == JsonTokenType.PropertyName ? reader.ValueSpan : [];
                 switch (reader.CurrentDepth, reader.TokenType)
                 {
                     case (0, JsonTokenType.StartArray):
@@ -63,5 +70,13 @@ internal static class TransactionOutline
         {
             throw new ArgumentException($"The transaction is invalid in line {e.LineNumber + 1}: {Excerpt.OfMessage(e.Message)}", e);
         }
+    }
+
+    // A null often comes from a variable that was not set. It may stand only where it cannot lift a condition or a limit of a write.
+    private static void CheckNull(ReadOnlySpan<byte> field, bool isIf)
+    {
+        var name = Excerpt.Of(Encoding.UTF8.GetString(field));
+        if (isIf || RequestInputs.Letters(name) is not ("THEN" or "ELSE" or "TEXT" or "BASE64"))
+            throw new ArgumentException($"The field '{name}' of the transaction is null. Give it a value, or leave it out.");
     }
 }

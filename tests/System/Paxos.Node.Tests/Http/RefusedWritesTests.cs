@@ -97,7 +97,8 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
             Assert.Equal(before, await StateAsync());
         }
 
-        var (served, text) = await SendAsync(valid with { Body = valid.Body ?? "", Headers = ProxyHeaders, IsChunked = true });
+        var (served, text) = await SendAsync(
+            valid with { Body = valid.Body ?? "", Headers = ProxyHeaders, IsChunked = true, Encoding = "Identity" });
         // The ZooKeeper server of this test never starts.
         Assert.True(operation == Import ? served == HttpStatusCode.ServiceUnavailable : served < HttpStatusCode.Ambiguous, text);
     }
@@ -113,6 +114,8 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
             yield return (valid with { Target = open + query }, "twice");
         foreach (var header in UnusedHeaders)
             yield return (valid with { Headers = [header] }, header);
+        foreach (var encoding in (string[])["gzip", "identity, br"])
+            yield return (valid with { Body = valid.Body ?? "", Encoding = encoding }, "Content-Encoding");
         if (valid.Body is null)
         {
             yield return (valid with { Body = """{"simulate":true}""" }, "the body");
@@ -138,6 +141,8 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
     {
         using var request = new HttpRequestMessage(new HttpMethod(given.Method), server.Url + given.Target);
         request.Content = given.Body is null ? null : new StringContent(given.Body);
+        if (given.Encoding is not null)
+            request.Content!.Headers.Add("Content-Encoding", given.Encoding);
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
         request.Headers.TransferEncodingChunked = given.IsChunked;
         foreach (var header in given.Headers)
@@ -147,5 +152,6 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    private sealed record Request(string Method, string Target, string? Body, IReadOnlyList<string> Headers, bool IsChunked = false);
+    private sealed record Request(
+        string Method, string Target, string? Body, IReadOnlyList<string> Headers, bool IsChunked = false, string? Encoding = null);
 }

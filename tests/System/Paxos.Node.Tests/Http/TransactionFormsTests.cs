@@ -36,6 +36,22 @@ public sealed class TransactionFormsTests
         Assert.Contains(says, refusal.Message);
     }
 
+    [Theory]
+    [InlineData("{'if':null,'then':[{'op':'delete','key':'k'}]}", "if")]
+    [InlineData("{'if':[{'key':'k','exists':true,'version':null}]}", "version")]
+    [InlineData("{'if':[{'key':'k','exists':true,'text':null}]}", "text")]
+    [InlineData("{'if':[{'key':'k','version':1,'relation':null}]}", "relation")]
+    [InlineData("{'then':[{'op':'delete','key':'k','fence':null}]}", "fence")]
+    [InlineData("{'else':{'op':'delete','key':'k','Fence': /* unset */ null}}", "Fence")]
+    [InlineData("{'then':[{'op':'put','key':'k','text':'','session':null}]}", "session")]
+    [InlineData("{'then':[{'op':'put','key':'k','text':'','ttl':null}]}", "ttl")]
+    public void A_guard_that_is_null_is_refused(string json, string field) =>
+        Assert.Contains($"'{field}' of the transaction is null", Assert.Throws<ArgumentException>(() => Parse(json)).Message);
+
+    [Fact]
+    public void A_null_that_lifts_no_guard_counts_as_absent() =>
+        Assert.Single(Parse("{'then':[{'op':'put','key':'k','text':'a','base64':null}],'else':null}").Then);
+
     [Fact]
     public void Both_branches_may_have_the_largest_length()
     {
