@@ -6,6 +6,23 @@ namespace Paxos.Node.Tests;
 public sealed class CommandLineTests
 {
     [Theory]
+    [InlineData("set k v --ttl @", "x", "...' is no duration")]
+    [InlineData("set k v --ttl=@", "x ", "...' is no duration")]
+    [InlineData("set k v --@", "x", "there is no option '--xxx")]
+    [InlineData("status --endpoints a:1,ftp://@", "x", "...' is no http://HOST:PORT")]
+    public async Task A_usage_error_quotes_only_the_start_of_a_long_word(string line, string part, string says)
+    {
+        var filler = string.Concat(Enumerable.Repeat(part, 50_000));
+        string[] words = [.. line.Split(' ').Select(word => word.Replace("@", filler, StringComparison.Ordinal))];
+
+        var run = await CommandLineRun.Of(process => process, words);
+
+        Assert.Equal(ExitCode.Usage, run.ExitCode);
+        Assert.Contains(says, run.Error);
+        Assert.InRange(run.Error.Length, 1, 400);
+    }
+
+    [Theory]
     [InlineData("there is no command 'decid'. Did you mean 'decide'?", "decid", "a", "b")]
     [InlineData("there is no option '--htp-port'. Did you mean '--http-port'?", "up", "--htp-port", "80")]
     [InlineData("--protocol: there is no protocol 'rafft'. Use paxos or raft.", "up", "--protocol", "rafft")]

@@ -4,6 +4,9 @@ namespace Paxos.Node.Commands;
 
 internal static class CommandLine
 {
+    // A usage error quotes a word of this length in full, so that it shows a whole path.
+    private const int MaxQuoted = 300;
+
     // After Ctrl-C, a command that takes longer to end is killed.
     private static readonly TimeSpan TerminationTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LastMessageTimeout = TimeSpan.FromSeconds(3);
@@ -46,7 +49,7 @@ internal static class CommandLine
             var parsed = TypedArguments.Parse(root, args);
             if (parsed.Errors.Count > 0)
             {
-                Print(terminal, $"{name}: {ParseProblems.Error(parsed)}");
+                Print(terminal, $"{name}: {Shorten(ParseProblems.Error(parsed), args)}");
                 Print(terminal, $"See '{name} --help'.");
                 return ExitCode.Usage;
             }
@@ -57,7 +60,7 @@ internal static class CommandLine
         }
         catch (UsageException e)
         {
-            Print(terminal, $"{name}: {e.Message}");
+            Print(terminal, $"{name}: {Shorten(e.Message, args)}");
             return ExitCode.Usage;
         }
         catch (OperationCanceledException)
@@ -118,6 +121,14 @@ internal static class CommandLine
         ZooKeeperCommand.Create(),
         CompletionCommand.Create(),
     ];
+
+    // A message may quote an argument, a part of one, or a word from a variable or a file.
+    private static string Shorten(string message, string[] args) => args
+        .SelectMany(word => (string[])[word, .. word.Split('=', 2), .. word.Split('=', ',')])
+        .Concat(message.Split(' ', '\''))
+        .Where(word => word.Length > MaxQuoted)
+        .OrderByDescending(word => word.Length)
+        .Aggregate(message, (text, word) => text.Replace(word, Excerpt.Of(word), StringComparison.Ordinal));
 
     private static void Print(Terminal terminal, string line)
     {
