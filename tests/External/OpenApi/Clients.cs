@@ -24,7 +24,7 @@ await CheckAsync("Kiota reads the status", async () => (await kiota.Status.GetAs
 
 var nswag = new ByNSwag.Client(http) { BaseUrl = args[0] };
 var second = (await nswag.OpenSessionAsync("1h")).Id;
-await nswag.PutRegisterAsync("nswag/a", null, null, null, null, null, null, second, Token, new MemoryStream(binary));
+await nswag.PutRegisterAsync("nswag/a", null, null, null, null, null, null, second, Token, null, new MemoryStream(binary));
 await CheckAsync("NSwag reads", async () => IsBinary((await nswag.GetRegisterAsync("nswag/a", null, null, null, null, null)).Stream));
 await CheckAsync("NSwag lists", async () =>
     (await nswag.ListRegistersAsync("", null, null, null, null, null)).Items.Single().Session == second);
