@@ -204,7 +204,12 @@ groups:
           description: "At the quota, writes that grow the state fail. Give all voters more memory or a higher quota, or delete data."
 
       - alert: PaxosIdempotencyKeysAlmostFull
-        expr: max by (paxos_cluster, paxos_group) (paxos_log_idempotency_keys / (paxos_log_idempotency_capacity > 0)) > 0.8
+        expr: |
+          max by (paxos_cluster, paxos_group) (
+            min by (paxos_cluster, paxos_node, paxos_group) (
+              last_over_time(paxos_log_idempotency_keys[2m]) / (last_over_time(paxos_log_idempotency_capacity[2m]) > 0))
+          ) > 0.8
+        for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} is near its capacity for idempotency keys"

@@ -23,7 +23,9 @@ internal sealed class ShapeGate<TCommand>(string machine, RecordedShapes shapes,
 
     private JsonDocumentOptions Reading => new()
     {
-        AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = options!.MaxDepth,
+        AllowTrailingCommas = true,
+        CommentHandling = JsonCommentHandling.Skip,
+        MaxDepth = options!.MaxDepth,
     };
 
     /// <summary>Refuses a command of a client, whose release may have parts that this member lacks.</summary>

@@ -117,7 +117,9 @@ internal sealed class Consumer(SimulatedCluster cluster, string prefix, bool isO
             (true, 0) => SubscribeAsync<MachineChanged<string>>(
                 self => new Subscribe<string[], string>(Writers.Machine, prefix, self)
                 {
-                    IsPrefix = true, After = after, Consistency = consistency,
+                    IsPrefix = true,
+                    After = after,
+                    Consistency = consistency,
                 },
                 ct).Select(it => Of(it.Event)),
             (true, _) => paxos.StateMachine<string[], string>(Writers.Machine).WatchAsync(prefix, true, after, options, ct).Select(Of),

@@ -51,10 +51,10 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
     private HttpServer server = null!;
     private string token = "";
 
+    // A scenario changes nothing.
     public static TheoryData<string> Writes() => new(
         from path in JsonNode.Parse(File.ReadAllText(OpenApi))!["paths"]!.AsObject()
         from operation in path.Value!.AsObject()
-        // A scenario changes nothing.
         where operation.Key is not ("get" or "head") && path.Key != ScenarioRoutes.All
         select $"{operation.Key.ToUpperInvariant()} {path.Key}");
 
