@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Paxos.Actors.Offline;
+namespace Paxos.Actors;
 
 /// <summary>Explains that the data of a restore or a recovery does not fit into the heap.</summary>
 internal static class MemoryShortage

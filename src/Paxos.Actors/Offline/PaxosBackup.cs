@@ -1,6 +1,5 @@
 using Paxos.Actors.Backups;
 using Paxos.Actors.Leases;
-using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;

@@ -12,7 +12,7 @@ namespace Paxos.Node.Commands;
 /// <summary><c>paxos lock NAME COMMAND</c></summary>
 internal static class LockCommand
 {
-    public const string Name = "lock";
+    public const string Name = TypedArguments.ProgramCommand;
 
     private const int MaxNameBytes = 512;
 
@@ -88,7 +88,8 @@ internal static class LockCommand
         try
         {
             await using var system = await ConnectAsync(run, interrupted.Token);
-            var (acquired, failure) = await new LockWait(run, system, name, options).AcquireAsync(wait, interrupted.Token);
+            var waiting = new LockWait(system, name, options, line => run.Error.WriteLineAsync($"{run.Name}: {line}"));
+            var (acquired, failure) = await waiting.AcquireAsync(wait, interrupted.Token);
             await using var held = acquired;
             if (held is null)
                 return failure;

@@ -11,7 +11,7 @@ internal static class DoubtfulInput
     private static readonly string[] Lenient =
     [
         "", "get", "wait", "watch", "status", "health", "members", "healing", "users list", "session list", "doctor", "completion",
-        NodeCommand.Name, "scenario", "check", "torture",
+        "node", "scenario", "check", "torture",
     ];
 
     /// <summary>Returns whether the command changes a cluster or files. A command that is not listed counts as a write.</summary>
@@ -25,7 +25,7 @@ internal static class DoubtfulInput
             return;
         // The last words of a lock are those of another program.
         var command = parsed.CommandResult.Command;
-        var foreign = command.Name == LockCommand.Name ? parsed.GetResult(command.Arguments[^1])?.Tokens.Count ?? 0 : 0;
+        var foreign = command.Name == TypedArguments.ProgramCommand ? parsed.GetResult(command.Arguments[^1])?.Tokens.Count ?? 0 : 0;
         foreach (var (argument, word) in OptionsTakenAsArguments(parsed).Where(_ => foreign == 0))
             terminal.Doubt($"{ParseProblems.NoOption(parsed, word)} If it is {argument.Name}, put -- before it, after all options.");
         foreach (var result in parsed.CommandResult.Children)

@@ -7,10 +7,13 @@ namespace Paxos.Node.Commands;
 /// <summary>Rewrites the ordinary forms of a command line into the one that the parser knows.</summary>
 internal static class TypedArguments
 {
+    /// <summary>The command whose last argument is another program with its own words.</summary>
+    public const string ProgramCommand = "lock";
+
     public static ParseResult Parse(RootCommand root, string[] args)
     {
         var (command, path, rest) = FindCommand(root, args);
-        if (command.Name == LockCommand.Name)
+        if (command.Name == ProgramCommand)
             SeparateProgram(command, rest);
         var parsed = ParseAsIs(root, [.. path, .. Rewrite(rest, word => WithPlainFlag(command, word))]);
         // A read may take a word that looks like an option as its argument, so words are respelled only after an error.

@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using Paxos.Coordination;
 using Paxos.Node.Client;
-using Paxos.Node.Commands;
 using Paxos.Protocol.Leases;
 
 namespace Paxos.Node.Locks;
 
 /// <summary>Waits for the lock of <c>paxos lock</c>, and tells a lock that another process holds from a cluster that is silent.</summary>
-internal sealed class LockWait(ClientRun run, ClientSystem system, string name, LockOptions options)
+/// <param name="tell">Prints a line for the user.</param>
+internal sealed class LockWait(ClientSystem system, string name, LockOptions options, Func<string, Task> tell)
 {
     private static readonly TimeSpan ShortWait = TimeSpan.FromSeconds(1);
 
@@ -92,7 +92,7 @@ internal sealed class LockWait(ClientRun run, ClientSystem system, string name, 
 
     private async Task<(IHeldLock? Held, int Failure)> FailAsync(int code, string reason)
     {
-        await run.Error.WriteLineAsync($"{run.Name}: the lock '{name}' {reason}");
+        await tell($"the lock '{name}' {reason}");
         return (null, code);
     }
 
@@ -114,6 +114,6 @@ internal sealed class LockWait(ClientRun run, ClientSystem system, string name, 
             why = $"The cluster does not answer: {e.Message}";
         }
         if (!ct.IsCancellationRequested)
-            await run.Error.WriteLineAsync($"{run.Name}: waiting for the lock '{name}'. {why}");
+            await tell($"waiting for the lock '{name}'. {why}");
     }
 }
