@@ -14,7 +14,7 @@ internal sealed partial class Manual(string root)
     private static readonly string[] CSharp = ["csharp", "cs", "c#"];
 
     // Lines of these languages also end with a semicolon. The test kit's DocumentTests apply the diffs.
-    private static readonly string[] LookAlikes = ["java", "sql", "diff"];
+    private static readonly string[] LookAlikes = ["java", "sql", "diff", "nginx"];
 
     [GeneratedRegex(@";\s*(//.*)?$", RegexOptions.Multiline)]
     private static partial Regex EndOfStatement { get; }
