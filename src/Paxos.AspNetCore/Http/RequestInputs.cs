@@ -82,7 +82,7 @@ internal sealed record RequestInputs(IReadOnlyList<string> Parameters, IReadOnly
             ReportUnused(context, "body", $"this request takes none.{Offer("parameters", Parameters)}");
     }
 
-    /// <summary>Warns the caller of a read of those of these inputs that the request has.</summary>
+    /// <summary>Warns the caller of a read if the request has one of these inputs.</summary>
     /// <param name="reason">Follows "because".</param>
     public void WarnIfPresent(HttpContext context, string reason)
     {
