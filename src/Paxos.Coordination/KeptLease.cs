@@ -22,7 +22,7 @@ internal sealed class KeptLease
     {
         (Ticket, Times) = (ticket, times);
         (this.clock, createdMs) = (clock, clock.NowMs);
-        hold = new LeaseHold((ulong)times.Timeout.TotalMilliseconds, (ulong)times.Interval.TotalMilliseconds);
+        hold = new LeaseHold((ulong)times.Timeout.TotalMilliseconds, times.IntervalMs);
         Lost = lost.Token;
         expiry = Alarm.Create(clock.Time, CheckExpiry);
     }
@@ -202,4 +202,7 @@ internal enum LossReason
 /// <param name="Interval">
 /// The time between two renewals. The owner also gives up this long before another owner can get the lease, so that it has time to stop.
 /// </param>
-internal readonly record struct LeaseTimes(TimeSpan Timeout, TimeSpan Interval);
+internal readonly record struct LeaseTimes(TimeSpan Timeout, TimeSpan Interval)
+{
+    public ulong IntervalMs => (ulong)Interval.TotalMilliseconds;
+}

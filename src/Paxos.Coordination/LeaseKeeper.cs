@@ -1,3 +1,6 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
@@ -10,21 +13,24 @@ using Paxos.Protocol.Leases;
 
 namespace Paxos.Coordination;
 
-/// <summary>Gets the leases of this process, renews all of them with one command, and releases them.</summary>
+/// <summary>Gets the leases of this process, has them renewed, and releases them.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class LeaseKeeper
 {
-    // How soon a failed call is repeated.
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+    /// <summary>
+    /// Further calls wait for their turn. Otherwise a burst would reach <c>max-in-flight</c>, which refuses the renewals too, and each
+    /// refused call would be repeated until the burst is over.
+    /// </summary>
+    public const int MaxCallsAtOnce = 1000;
+
     private static readonly ConditionalWeakTable<ILeaseSource, LeaseKeeper> Keepers = [];
 
     private readonly IMachineCalls calls;
     private readonly LeaseClock clock;
-    private readonly Lock gate = new();
-    private readonly HashSet<KeptLease> leases = [];
-    private TaskCompletionSource isChanged = NewSignal();
-    private bool isRenewing;
+    private readonly ConcurrentDictionary<int, RenewalLoop> loops = [];
+    private readonly SemaphoreSlim turns = new(MaxCallsAtOnce);
 
-    private LeaseKeeper(IMachineCalls calls, TimeProvider time)
+    public LeaseKeeper(IMachineCalls calls, TimeProvider time)
     {
         this.calls = calls;
         clock = new LeaseClock(time, calls.Sessions.Platform);
@@ -39,7 +45,8 @@ internal sealed class LeaseKeeper
             + $"its property Registers return the Registers of a {nameof(PaxosExtension)} or a {nameof(PaxosClient)}.",
             nameof(paxos)),
         static source => new LeaseKeeper(
-            source.Leases ?? throw new PaxosConfigurationException("paxos.leases is off. Remove this setting on all nodes to use leases, locks and elections."),
+            source.Leases ?? throw new PaxosConfigurationException(
+                "paxos.leases is off. Remove this setting on all nodes to use leases, locks and elections."),
             source.Clock));
 
     public IMachineCalls Calls => calls;
@@ -68,13 +75,17 @@ internal sealed class LeaseKeeper
             throw new ArgumentException(problem);
         // All copies have one idempotency key, so a late copy cannot get the lease again after it was released.
         var (startedAt, outcome) = (Platform.Time.GetTimestamp(), "failed");
-        var sentMs = clock.NowMs;
+        ulong? sentMs = null;
         var isInDoubt = false;
         LeaseAnswer answer;
         try
         {
             var asking = CallAsync(
-                command, LeaseMachine.TopicOf(attempt), ct, onFailure: failure => isInDoubt |= failure is OutcomeUnknownException);
+                command,
+                LeaseMachine.TopicOf(attempt),
+                ct,
+                onSending: () => sentMs ??= clock.NowMs,
+                onFailure: failure => isInDoubt |= failure is OutcomeUnknownException);
             answer = LeaseAnswer.Decode(await asking.ConfigureAwait(false));
             outcome = answer.Ticket == 0 ? "refused" : answer.Token == 0 ? "queued" : "acquired";
         }
@@ -92,16 +103,9 @@ internal sealed class LeaseKeeper
         if (answer.Ticket == 0)
             return null;
         var lease = new KeptLease(answer.Ticket, times, clock) { Name = name };
-        lock (gate)
-        {
-            leases.Add(lease);
-            if (!isRenewing)
-                _ = Platform.Time.Detached(RenewAlwaysAsync);
-            isRenewing = true;
-            isChanged.TrySetResult();
-        }
+        LoopOf(lease).Add(lease, sentMs!.Value);
         _ = Platform.Time.Detached(() => RemoveAsync(lease));
-        lease.OnRenewed(sentMs, answer.Token);
+        lease.OnRenewed(sentMs.Value, answer.Token);
         if (answer.Token == 0)
             _ = Platform.Time.Detached(() => WatchQueueAsync(lease, attempt));
         return lease;
@@ -113,7 +117,7 @@ internal sealed class LeaseKeeper
     public Task<bool> RenewAsync(KeptLease lease, CancellationToken ct) => RetryAsync(
         async () =>
         {
-            await RenewAsync([lease], ct).ConfigureAwait(false);
+            await LoopOf(lease).RenewAsync([lease], ct).ConfigureAwait(false);
             return lease.IsValid;
         },
         ct);
@@ -187,14 +191,16 @@ internal sealed class LeaseKeeper
         }
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    // The intervals in one loop differ by less than a factor of two, so a short lease does not make all long ones renew at its pace.
+    private RenewalLoop LoopOf(KeptLease lease) => loops.GetOrAdd(
+        BitOperations.Log2(lease.Times.IntervalMs), static (_, keeper) => new RenewalLoop(keeper.calls, keeper.clock), this);
 
     // Local, because a query or a renewal follows each reset.
     private IAsyncEnumerable<TopicEvent> WatchTopicAsync(string topic, bool isInternal, CancellationToken ct) =>
         calls.WatchAsync(topic, isPrefix: false, after: null, ct, WatchMode.Local with { IsInternal = isInternal });
 
-    // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second one.
-    // If the repetition is the first copy to be applied, it holds the lease until the release that follows.
+    // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second
+    // one. If the repetition is the first copy to be applied, it holds the lease until the release that follows.
     private async Task WithdrawAsync(LeaseCommand.Acquire command, TimeSpan within)
     {
         using var holding = calls.Sessions.Holdings.Add();
@@ -215,7 +221,7 @@ internal sealed class LeaseKeeper
     }
 
     private Task<Value> QueryAsync(string name, CancellationToken ct) =>
-        RetryAsync(() => calls.QueryAsync(LeaseMachine.Question(name), isLocal: false, ct), ct);
+        RetryAsync(() => InTurnAsync(() => calls.QueryAsync(LeaseMachine.Question(name), isLocal: false, ct), ct), ct);
 
     // A client's watch outlasts members that have failed, so the query after its reset must too.
     private async Task<Value> ReloadAsync(string name, CancellationToken ct)
@@ -229,15 +235,36 @@ internal sealed class LeaseKeeper
             catch (NotAppliedException e) when (
                 e.Reason == NotAppliedReason.NotMember && calls.Sessions is { IsMember: false, Stopped.IsCancellationRequested: false })
             {
-                await Task.Delay(RetryAfter, clock.Time, ct).ConfigureAwait(false);
+                await Task.Delay(RenewalLoop.RetryAfter, clock.Time, ct).ConfigureAwait(false);
             }
         }
     }
 
-    private Task<Value> CallAsync(LeaseCommand command, string? key, CancellationToken ct, Action<PaxosException>? onFailure = null)
+    private Task<Value> CallAsync(
+        LeaseCommand command, string? key, CancellationToken ct, Action? onSending = null, Action<PaxosException>? onFailure = null)
     {
         var encoded = command.Encode();
-        return RetryAsync(() => calls.ApplyAsync(encoded, key, ct), ct, onFailure);
+        return RetryAsync(() => InTurnAsync(Send, ct), ct, onFailure);
+
+        Task<Value> Send()
+        {
+            onSending?.Invoke();
+            return calls.ApplyAsync(encoded, key, ct);
+        }
+    }
+
+    // A turn lasts for one attempt, so that requests that keep failing do not block the releases.
+    private async Task<Value> InTurnAsync(Func<Task<Value>> call, CancellationToken ct)
+    {
+        await turns.WaitAsync(ct).ConfigureAwait(false);
+        try
+        {
+            return await call().ConfigureAwait(false);
+        }
+        finally
+        {
+            turns.Release();
+        }
     }
 
     private async Task<T> RetryAsync<T>(Func<Task<T>> call, CancellationToken ct, Action<PaxosException>? onFailure = null)
@@ -248,7 +275,7 @@ internal sealed class LeaseKeeper
             try
             {
                 if (failure is not null)
-                    await Task.Delay(RetryAfter, clock.Time, ct).ConfigureAwait(false);
+                    await Task.Delay(RenewalLoop.RetryAfter, clock.Time, ct).ConfigureAwait(false);
                 return await call().MayBeAbandoned().WaitAsync(ct).ConfigureAwait(false);
             }
             catch (PaxosException e) when (MayPass(e) && !calls.Sessions.Stopped.IsCancellationRequested)
@@ -270,70 +297,6 @@ internal sealed class LeaseKeeper
         or OutcomeUnknownException
         or SessionExpiredException;
 
-    // One loop renews all leases of the process. It ends when there are none.
-    private async Task RenewAlwaysAsync()
-    {
-        while (true)
-        {
-            var startedMs = clock.NowMs;
-            KeptLease[] renewed;
-            Task changed;
-            lock (gate)
-            {
-                if (leases.Count == 0)
-                {
-                    isRenewing = false;
-                    return;
-                }
-                renewed = [.. leases];
-                isChanged = NewSignal();
-                changed = isChanged.Task;
-            }
-            var interval = renewed.Min(lease => lease.Times.Interval);
-            var hasSucceeded = await TryRenewAsync(renewed, interval).ConfigureAwait(false);
-            var wait = hasSucceeded ? interval - TimeSpan.FromMilliseconds(clock.NowMs - startedMs) : RetryAfter;
-            if (wait > TimeSpan.Zero)
-                await changed.WaitAsync(wait, clock.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private async Task<bool> TryRenewAsync(KeptLease[] renewed, TimeSpan within)
-    {
-        // If there is no answer within one interval, another renewal begins. The late answer still counts.
-        var renewal = RenewAsync(renewed, CancellationToken.None).MayBeAbandoned();
-        try
-        {
-            await renewal.WaitAsync(within, clock.Time).ConfigureAwait(false);
-            return true;
-        }
-        catch (Exception e) when (e is PaxosException or TimeoutException or ArgumentException)
-        {
-            // A place in a queue has no expiry, so its owner would wait for ever on a node that has failed.
-            var reason = (e as NotAppliedException)?.Reason;
-            if (reason == NotAppliedReason.Forbidden || (reason == NotAppliedReason.NotMember && calls.Sessions.IsMember))
-                Array.ForEach(Array.FindAll(renewed, lease => !lease.Won.IsCompleted), lease => lease.End(LossReason.Expired));
-            return false;
-        }
-    }
-
-    private async Task RenewAsync(KeptLease[] renewed, CancellationToken ct)
-    {
-        foreach (var some in renewed.Chunk(LeaseCommand.MaxTickets))
-        {
-            var sentMs = clock.NowMs;
-            var command = new LeaseCommand.Renew([.. some.Select(lease => lease.Ticket)]);
-            var renewal = calls.ApplyAsync(command.Encode(), null, ct, new CallOptions { IsRenewal = true });
-            var states = TicketState.Decode(await renewal.ConfigureAwait(false));
-            foreach (var (lease, state) in some.Zip(states))
-            {
-                if (state.IsValid)
-                    lease.OnRenewed(sentMs, state.Token);
-                else
-                    lease.End(LossReason.Taken);
-            }
-        }
-    }
-
     // The renewals also say who has won, but the watch says it sooner.
     private async Task WatchQueueAsync(KeptLease lease, UInt128 attempt)
     {
@@ -350,7 +313,7 @@ internal sealed class LeaseKeeper
                     lease.OnGranted(state.Token);
                 // After a pause of this process, the last renewal is too old to rely on the lease.
                 if (@event.Kind == TopicEventKind.Reset || (state.IsValid && !lease.IsValid))
-                    await RenewAsync([lease], ending.Token).ConfigureAwait(false);
+                    LoopOf(lease).RenewSoon(lease);
             }
         }
         catch (NotAppliedException e) when (e.Reason == NotAppliedReason.Forbidden && !lease.Won.IsCompleted)
@@ -371,8 +334,7 @@ internal sealed class LeaseKeeper
         using var unrenewable = CancellationTokenSource.CreateLinkedTokenSource(holdings.Ending, calls.Sessions.Stopped);
         await using (unrenewable.Token.Register(() => lease.End(LossReason.Expired)).ConfigureAwait(false))
             await lease.Ended.ConfigureAwait(false);
-        lock (gate)
-            leases.Remove(lease);
+        LoopOf(lease).Remove(lease);
         // Only the owner may release the lease, because its work may still run.
         if (holdings.Ending.IsCancellationRequested)
             await lease.Releasing.Task.ConfigureAwait(false);

@@ -11,14 +11,7 @@ namespace Paxos.Protocol.Leases;
 /// </summary>
 internal sealed class LeaseMachine : IStateMachine
 {
-    private readonly Dictionary<ulong, Claim> claims = [];
-
-    // The tickets for each lease. The first one holds the lease, except during a grace period, and the others wait in this order.
-    private readonly Dictionary<string, List<ulong>> queues = new(StringComparer.Ordinal);
-    private readonly SortedSet<(ulong DueMs, ulong Ticket)> byDue = [];
-
-    // Tickets up to this one are from an earlier cluster, and cannot be renewed.
-    private ulong revokedThrough;
+    private ClaimTable claims = new();
 
     // No lease is granted before this time. 0: there is no grace period.
     private ulong graceUntilMs;
@@ -26,15 +19,15 @@ internal sealed class LeaseMachine : IStateMachine
 
     public ulong DueMs => Math.Min(NextExpiryMs, IsInGrace ? graceUntilMs : ulong.MaxValue);
 
-    public long SizeBytes { get; private set; }
+    public long SizeBytes => claims.SizeBytes;
 
     /// <summary>The lease and the timeout of the holder or waiter with the longest timeout, among those that can renew.</summary>
     public (string Name, ulong TimeoutMs)? LongestClaim =>
-        claims.Values.Where(claim => claim.Ticket > revokedThrough).MaxBy(claim => (claim.TimeoutMs, claim.Ticket)) is { } longest
+        claims.All.Where(claim => claim.Ticket > claims.RevokedThrough).MaxBy(claim => (claim.TimeoutMs, claim.Ticket)) is { } longest
             ? (longest.Name, longest.TimeoutMs)
             : null;
 
-    private ulong NextExpiryMs => byDue.Count == 0 ? ulong.MaxValue : byDue.Min.DueMs;
+    private ulong NextExpiryMs => claims.NextToExpire?.DueMs ?? ulong.MaxValue;
 
     private bool IsInGrace => graceUntilMs > 0;
 
@@ -72,17 +65,18 @@ internal sealed class LeaseMachine : IStateMachine
 
     public bool MayGrow(Value command) =>
         LeaseCommand.Decode(command) is LeaseCommand.Acquire m
-        && (!queues.TryGetValue(m.Name, out var queue) || (m.Waits && !queue.Exists(ticket => claims[ticket].Owner == m.Owner)));
+        && (claims.FirstOf(m.Name) is not { } first || (m.Waits && first.Owner != m.Owner && claims.OfOwner(m.Name, m.Owner) is null));
 
     /// <summary>
-    /// In the lost history, any lease may have gone to another owner. So no owner keeps its ticket, and nobody gets a lease during the grace
-    /// period. A lease with a holder stays taken until its deadline, because that holder may still be running.
+    /// In the lost history, any lease may have gone to another owner. So no owner keeps its ticket, and nobody gets a lease during the
+    /// grace period. A lease with a holder stays taken until its deadline, because that holder may still be running.
     /// </summary>
     public void OnSuccession(ulong graceMs, in Context context, IOutput output)
     {
-        revokedThrough = revision = context.Index;
+        revision = context.Index;
+        claims.RevokeAll(context.Index);
         graceUntilMs = graceMs > 0 ? context.TimeMs + graceMs : 0;
-        foreach (var waiting in claims.Values.Where(claim => claim.Token == 0).ToList())
+        foreach (var waiting in claims.All.Where(claim => claim.Token == 0).ToList())
             Remove(waiting, context, output);
     }
 
@@ -97,7 +91,7 @@ internal sealed class LeaseMachine : IStateMachine
             EndGrace(context, output);
             return;
         }
-        var late = claims[byDue.Min.Ticket];
+        var late = claims.NextToExpire!;
         TellOwner(late, isValid: false, output);
         Remove(late, context, output);
     }
@@ -107,7 +101,7 @@ internal sealed class LeaseMachine : IStateMachine
     public Value Query(Value question)
     {
         if (LeaseListing.RangeIn(question) is { } range)
-            return LeaseListing.Encode(queues.Keys.Where(range.Contains).Order(StringComparer.Ordinal).Take(range.Limit + 1).Select(Listed), range.Limit);
+            return LeaseListing.Encode(range.Page(claims.NamesFrom(range.First)).Select(Listed), range.Limit);
         var writer = new CanonicalWriter();
         StateOf(NameIn(question)).Write(writer);
         writer.Number(revision);
@@ -129,31 +123,27 @@ internal sealed class LeaseMachine : IStateMachine
     {
         if (IsInGrace && !command.Waits)
             return 0;
-        if (!queues.TryGetValue(command.Name, out var queue))
-            queues.Add(command.Name, queue = []);
-        var earlier = queue.Find(ticket => ticket > revokedThrough && claims[ticket].Owner == command.Owner);
-        var before = earlier == 0 ? null : claims[earlier];
+        var before = claims.OfOwner(command.Name, command.Owner);
         if (before is not null && before.Process == command.Process)
         {
             // The owner may count with either timeout.
-            Set(before with { TimeoutMs = Math.Max(before.TimeoutMs, command.TimeoutMs) });
-            Renew(earlier, permissions: null, context.TimeMs);
-            return earlier;
+            claims.Set(before with { TimeoutMs = Math.Max(before.TimeoutMs, command.TimeoutMs) });
+            Renew(before.Ticket, permissions: null, context.TimeMs);
+            return before.Ticket;
         }
-        var holds = queue.Count == 0 || before is { Token: > 0 };
+        var holds = claims.FirstOf(command.Name) is null || before is { Token: > 0 };
         if (!holds && !command.Waits)
             return 0;
         if (before is not null)
         {
             TellOwner(before, isValid: false, output);
-            Drop(before, queue);
+            claims.Remove(before);
         }
         // A late command of an ended process may take the lease over from the current one, which relies on it until its own deadline.
         var dueMs = Math.Max(before?.DueMs ?? 0, context.TimeMs + command.TimeoutMs);
         var claim = new Claim(
             context.Index, command.Name, command.Owner, command.Process, command.TimeoutMs, command.Note, Token: 0, dueMs);
-        queue.Insert(holds ? 0 : queue.Count, claim.Ticket);
-        Set(claim);
+        claims.Add(claim, isFirst: holds);
         if (holds && !IsInGrace)
             Grant(claim, context, output);
         return claim.Ticket;
@@ -161,69 +151,48 @@ internal sealed class LeaseMachine : IStateMachine
 
     /// <param name="permissions">As in <see cref="LeaseCommand.Restricted"/>. Null: all leases.</param>
     private Claim? Find(ulong ticket, IReadOnlyList<string>? permissions) =>
-        claims.TryGetValue(ticket, out var claim) && (permissions is null || Permission.Covers(permissions, claim.Name, isPrefix: false))
+        claims.Find(ticket) is { } claim && (permissions is null || Permission.Covers(permissions, claim.Name, isPrefix: false))
             ? claim
             : null;
 
     private TicketState Renew(ulong ticket, IReadOnlyList<string>? permissions, ulong timeMs)
     {
-        if (ticket <= revokedThrough || Find(ticket, permissions) is not { } claim)
+        if (ticket <= claims.RevokedThrough || Find(ticket, permissions) is not { } claim)
             return new TicketState(ticket, IsValid: false, Token: 0);
-        Set(claim with { DueMs = Math.Max(claim.DueMs, timeMs + claim.TimeoutMs) });
+        claims.Set(claim with { DueMs = Math.Max(claim.DueMs, timeMs + claim.TimeoutMs) });
         return new TicketState(ticket, IsValid: true, claim.Token);
     }
 
     // The deadline stays where the last renewal has put it, because the new holder can only count from that renewal.
     private void Grant(Claim claim, in Context context, IOutput output)
     {
-        Set(claim with { Token = context.Index });
+        claims.Set(claim with { Token = context.Index });
         output.Notify(TopicOf(claim.Name), StateOf(claim.Name).Encode());
     }
 
     private void Remove(Claim claim, in Context context, IOutput output)
     {
-        var queue = queues[claim.Name];
-        Drop(claim, queue);
-        if (queue.Count == 0)
-            queues.Remove(claim.Name);
+        claims.Remove(claim);
         if (claim.Token == 0)
             return;
-        if (queue.Count == 0 || IsInGrace)
-            output.Notify(TopicOf(claim.Name), LeaseState.Free.Encode());
+        if (!IsInGrace && claims.FirstOf(claim.Name) is { } next)
+            GrantWaiting(next, context, output);
         else
-            GrantWaiting(queue[0], context, output);
+            output.Notify(TopicOf(claim.Name), LeaseState.Free.Encode());
     }
 
-    private void GrantWaiting(ulong ticket, in Context context, IOutput output)
+    private void GrantWaiting(Claim claim, in Context context, IOutput output)
     {
-        Grant(claims[ticket], context, output);
-        TellOwner(claims[ticket], isValid: true, output);
+        Grant(claim, context, output);
+        TellOwner(claims.Find(claim.Ticket)!, isValid: true, output);
     }
 
     private void EndGrace(in Context context, IOutput output)
     {
-        if (queues.Values.Select(queue => queue[0]).Where(ticket => claims[ticket].Token == 0).DefaultIfEmpty().Min() is > 0 and var first)
+        if (claims.NextToGrant is { } first)
             GrantWaiting(first, context, output);
         else
             graceUntilMs = 0;
-    }
-
-    private void Drop(Claim claim, List<ulong> queue)
-    {
-        queue.Remove(claim.Ticket);
-        claims.Remove(claim.Ticket);
-        SizeBytes -= claim.SizeBytes;
-        byDue.Remove((claim.DueMs, claim.Ticket));
-    }
-
-    private void Set(Claim claim)
-    {
-        if (claims.TryGetValue(claim.Ticket, out var before))
-            byDue.Remove((before.DueMs, before.Ticket));
-        else
-            SizeBytes += claim.SizeBytes;
-        claims[claim.Ticket] = claim;
-        byDue.Add((claim.DueMs, claim.Ticket));
     }
 
     private static void TellOwner(Claim claim, bool isValid, IOutput output) =>
@@ -232,33 +201,28 @@ internal sealed class LeaseMachine : IStateMachine
     private ListedLease Listed(string name) => new(
         name,
         StateOf(name),
-        [.. queues[name].Select(ticket => claims[ticket]).Where(claim => claim.Token == 0).Take(LeaseListing.MaxWaiters).Select(claim => claim.Owner)]);
+        [.. claims.QueueOf(name).Where(claim => claim.Token == 0).Take(LeaseListing.MaxWaiters).Select(claim => claim.Owner)]);
 
-    private LeaseState StateOf(string name)
+    private LeaseState StateOf(string name) => claims.FirstOf(name) switch
     {
-        if (!queues.TryGetValue(name, out var queue))
-            return LeaseState.Free;
-        var holder = claims[queue[0]];
-        return holder.Token == 0
-            ? LeaseState.Free with { Waiting = queue.Count }
-            : new LeaseState(holder.Ticket, holder.Token, holder.Owner, holder.Note, queue.Count - 1);
-    }
+        null => LeaseState.Free,
+        { Token: 0 } => LeaseState.Free with { Waiting = claims.QueueOf(name).Count },
+        var holder => new LeaseState(holder.Ticket, holder.Token, holder.Owner, holder.Note, claims.QueueOf(name).Count - 1),
+    };
 
-    public ISnapshotView Freeze() => new View([.. claims.Values], revokedThrough, graceUntilMs);
+    public ISnapshotView Freeze() => new View([.. claims.All], claims.RevokedThrough, graceUntilMs);
 
     public void OnRestored(ulong index) => revision = index;
 
     public void Restore(Stream snapshot)
     {
-        claims.Clear();
-        queues.Clear();
-        byDue.Clear();
-        SizeBytes = 0;
+        claims = new ClaimTable();
         try
         {
             var header = new CanonicalReader(SnapshotFrames.Read(snapshot));
             var left = header.Number();
-            (revokedThrough, graceUntilMs) = header.Remaining > 0 ? (header.Number(), header.Number()) : default;
+            (var revokedThrough, graceUntilMs) = header.Remaining > 0 ? (header.Number(), header.Number()) : default;
+            claims.RevokeAll(revokedThrough);
             while (left > 0)
             {
                 var reader = new CanonicalReader(SnapshotFrames.Read(snapshot));
@@ -267,13 +231,9 @@ internal sealed class LeaseMachine : IStateMachine
                 for (; reader.Remaining > 0; left--)
                 {
                     var claim = Claim.Read(ref reader);
-                    if (left == 0 || !claims.TryAdd(claim.Ticket, claim))
+                    if (left == 0 || claims.Find(claim.Ticket) is not null)
                         throw new FormatException("there are more claims than the header says, or a ticket is there twice");
-                    byDue.Add((claim.DueMs, claim.Ticket));
-                    SizeBytes += claim.SizeBytes;
-                    if (!queues.TryGetValue(claim.Name, out var queue))
-                        queues.Add(claim.Name, queue = []);
-                    queue.Add(claim.Ticket);
+                    claims.Add(claim, isFirst: false);
                 }
             }
         }
@@ -281,40 +241,6 @@ internal sealed class LeaseMachine : IStateMachine
         {
             throw new InvalidDataException($"The snapshot does not contain valid leases: {e.Message}.", e);
         }
-    }
-
-    /// <summary>An owner that holds a lease or waits for it.</summary>
-    /// <param name="Ticket">The <see cref="Context.Index"/> of its first command.</param>
-    /// <param name="Token">The <see cref="Context.Index"/> at which it got the lease. 0: it waits.</param>
-    private sealed record Claim(
-        ulong Ticket, string Name, string Owner, UInt128 Process, ulong TimeoutMs, string Note, ulong Token, ulong DueMs)
-    {
-        // The memory of a claim's objects, without its texts.
-        private const int OverheadBytes = 512;
-
-        public long SizeBytes => OverheadBytes + (sizeof(char) * (Name.Length + Owner.Length + Note.Length));
-
-        public void Write(CanonicalWriter writer)
-        {
-            writer.Number(Ticket);
-            writer.Text(Name);
-            writer.Text(Owner);
-            writer.Incarnation(new Incarnation(Process));
-            writer.Number(TimeoutMs);
-            writer.Text(Note);
-            writer.Number(Token);
-            writer.Number(DueMs);
-        }
-
-        public static Claim Read(ref CanonicalReader reader) => new(
-            reader.Number(),
-            reader.Text(),
-            reader.Text(),
-            reader.Incarnation().Number,
-            reader.Number(),
-            reader.Text(),
-            reader.Number(),
-            reader.Number());
     }
 
     // Claims are written in the order of their queues. The holder comes first, because its ticket can be higher than those of the waiting
