@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
 using Paxos.Actors;
@@ -13,7 +11,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
 
     private ThreeNodes()
     {
-        var addresses = FreeAddresses(3);
+        var addresses = Loopback.FreeAddresses(3);
         Systems = [.. Enumerable.Range(0, 3).Select(node => ActorSystem.Create("paxos", Settings(node, addresses)))];
     }
 
@@ -54,13 +52,4 @@ internal sealed class ThreeNodes : IAsyncDisposable
           members { {{string.Join(", ", addresses.Select((address, i) => $"n{i}.address = \"{address}\""))}} }
         }
         """).WithFallback(PaxosExtension.RemotingConfig());
-
-    private static string[] FreeAddresses(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToList();
-        listeners.ForEach(listener => listener.Start());
-        var addresses = listeners.Select(listener => listener.LocalEndpoint.ToString()!).ToArray();
-        listeners.ForEach(listener => listener.Stop());
-        return addresses;
-    }
 }
