@@ -46,6 +46,8 @@ internal static class CallFailure
         },
     };
 
+    public static bool IsWatchLost(Proto.CallFailed failed) => failed.Failure == WatchLost;
+
     public static bool LacksMachine(Proto.CallFailed failed) =>
         failed.Failure == Invalid && failed.Message.StartsWith(NotHosted, StringComparison.Ordinal);
 

@@ -8,31 +8,21 @@ namespace Paxos.Actors.Clients;
 /// <remarks>Invariant: a call is sent again only if it may run twice, if the log applies one copy, or if all copies were refused.</remarks>
 internal sealed class CallRetries(ClientSettings settings, PendingCalls pending, CallSender sender, ServiceRoutes routes)
 {
-    // True if a call may have a RepeatAt.
-    private bool hasStranded;
+    // The ids of the calls by their RepeatAt. An entry is void if the call has another time by now.
+    private readonly PriorityQueue<ulong, TimeSpan> stranded = new();
 
-    public void OnReply(PendingCall call, Proto.Reply reply, Address member, bool isServing, TimeSpan now)
+    // The routes whose probes have won in the current message. Slow is null if no other member had the probe.
+    private readonly Dictionary<ServiceRoute, (Address Winner, Address? Slow)> won = [];
+
+    public void OnReplies(Proto.Replies replies, Address member, TimeSpan now)
     {
-        if (reply.Failed is not { } failed || CallFailure.IsResult(failed))
+        foreach (var reply in replies.Items)
         {
-            OnResult(call, reply, member, now);
-            return;
+            if (pending.Find(reply.Id) is { } call)
+                OnReply(call, reply, member, replies.IsServing, now);
         }
-        if (call.Hedge?.Member == member)
-            call.Hedge = null;
-        var isRefused = call.IsOfOneCopy(failed);
-        if (isRefused)
-            call.Copies--;
-        // The newest copy may still succeed.
-        if (call.Copies > 0 && (call.SentTo != member || call.IsWaiting))
-            return;
-        if (isRefused)
-            OnRefused(call, reply, member, isServing, now);
-        // The member stops, and another one can find out what became of the write.
-        else if (!isServing && call.Call.IsNumbered && CallFailure.FromProto(failed) is OutcomeUnknownException)
-            Strand(call, now);
-        else
-            End(call, reply, member, now);
+        if (won.Count > 0)
+            FollowWinners(now);
     }
 
     /// <summary>Gives each route its best member, and lets the open calls follow.</summary>
@@ -68,16 +58,46 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
         sender.Requeue();
     }
 
-    public void Strand(PendingCall call, TimeSpan repeatAt) => (call.RepeatAt, hasStranded) = (repeatAt, true);
+    public void Strand(PendingCall call, TimeSpan repeatAt)
+    {
+        call.RepeatAt = repeatAt;
+        stranded.Enqueue(call.Call.Id, repeatAt);
+    }
 
     public void RepeatStranded(TimeSpan now)
     {
-        if (!hasStranded || routes.Home is null)
+        List<PendingCall>? due = null;
+        while (routes.Home is not null && stranded.TryPeek(out _, out var repeatAt) && repeatAt <= now)
+        {
+            if (pending.Find(stranded.Dequeue()) is { } call && call.RepeatAt == repeatAt && !call.Done.IsCompleted)
+                (due ??= []).Add(call);
+        }
+        due?.Sort(static (one, other) => one.Call.Id.CompareTo(other.Call.Id));
+        due?.ForEach(sender.Enqueue);
+    }
+
+    private void OnReply(PendingCall call, Proto.Reply reply, Address member, bool isServing, TimeSpan now)
+    {
+        if (reply.Failed is not { } failed || CallFailure.IsResult(failed))
+        {
+            OnResult(call, reply, member, now);
             return;
-        var stranded = pending.Where(call => call.RepeatAt is not null && !call.Done.IsCompleted);
-        hasStranded = stranded.Count > 0;
-        foreach (var call in stranded.Where(call => call.RepeatAt <= now))
-            sender.Enqueue(call);
+        }
+        if (call.Hedge?.Member == member)
+            call.Hedge = null;
+        var isRefused = call.IsOfOneCopy(failed);
+        if (isRefused)
+            call.Copies--;
+        // The newest copy may still succeed.
+        if (call.Copies > 0 && (call.SentTo != member || call.IsWaiting))
+            return;
+        if (isRefused)
+            OnRefused(call, reply, member, isServing, now);
+        // The member stops, and another one can find out what became of the write.
+        else if (!isServing && call.Call.IsNumbered && CallFailure.FromProto(failed) is OutcomeUnknownException)
+            Strand(call, now);
+        else
+            End(call, reply, member, now);
     }
 
     // A member that is only busy, or no longer leads, will answer soon. Copies would double the load.
@@ -86,7 +106,7 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
     private void Move(PendingCall call, TimeSpan repeatAt)
     {
         if (call.IsWatch)
-            pending.Take(call).Complete(new() { Failed = CallFailure.ToProto(new WatchLostException()) });
+            pending.Take(call).LoseWatch();
         else if (call is { MayRepeat: true, ReliesOnKey: true })
             Strand(call, TimeSpan.FromTicks(Math.Max(repeatAt.Ticks, (call.SentAt + sender.Fresh).Ticks)));
         else if (call.MayRepeat)
@@ -107,16 +127,32 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
                 route.OnLatency(now - call.SentAt);
         }
         // The later copy has won, so the member with the first one is slow.
-        else if (call.SentTo is { } slow && slow != member && call.CopiedTo.Contains(member))
+        else if (call.IsProbe && call.CopiedTo.Contains(member))
         {
-            route.OnHedgeWon(member, against: slow, now);
-            Reroute([route], now, isUrgent: true);
-            // The route may have left that member already, and its calls may still be waiting out the grace.
-            foreach (var waiting in pending.Where(other => other.Route == route && other.SentTo == slow && other.RepeatAt > now))
-                Move(waiting, now);
-            RepeatStranded(now);
+            var slow = call.SentTo == member ? null : call.SentTo;
+            if (slow is not null)
+                route.OnHedgeWon(member, against: slow, now);
+            won[route] = (member, slow ?? won.GetValueOrDefault(route).Slow);
         }
     }
+
+    private void FollowWinners(TimeSpan now)
+    {
+        Reroute(won.Keys, now, isUrgent: true);
+        // A route may have left its slow member already, and its calls may still be waiting out the grace.
+        foreach (var call in pending.Where(call => call.RepeatAt > now && IsAtSlowMember(call)))
+            Move(call, now);
+        RepeatStranded(now);
+        // A route stays if the winner reports a fault of its own, or if the probe had not left yet. A renewal still cannot wait.
+        foreach (var (route, (address, _)) in won)
+        {
+            if (routes.Find(address) is { } winner && winner != (route.Detour ?? routes.Home))
+                sender.SendCopies(pending.Overdue.TakeAll(route, address, now), address, winner.Receptionist);
+        }
+        won.Clear();
+    }
+
+    private bool IsAtSlowMember(PendingCall call) => won.GetValueOrDefault(call.Route).Slow is { } slow && call.SentTo == slow;
 
     private void OnRefused(PendingCall call, Proto.Reply reply, Address member, bool isServing, TimeSpan now)
     {

@@ -53,6 +53,16 @@ internal sealed class CallSender(
         calls.ForEach(call => QueueOf(call).Enqueue(call));
     }
 
+    /// <summary>Removes the calls that have ended from the front of each queue, where the oldest ones are.</summary>
+    public void DropEnded()
+    {
+        foreach (var queue in forDetours.Values.Append(forHome))
+        {
+            while (queue.TryPeek(out var first) && !pending.Contains(first))
+                queue.Dequeue();
+        }
+    }
+
     /// <summary>Returns the time after which calls that still wait may leave. Null: none waits, or they wait for their member.</summary>
     public TimeSpan? SendWaiting(SelectedMember home, TimeSpan now)
     {
@@ -140,6 +150,7 @@ internal sealed class CallSender(
         if (call.SentTo is null)
         {
             (call.SentTo, call.FirstSentTo, call.SentAt, call.RepeatAt, call.Copies) = (member.Address, member.Address, now, null, 1);
+            call.Route.OnSent(call);
             return call.Call;
         }
         (call.SentTo, call.RepeatAt) = (member.Address, null);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
@@ -26,6 +27,7 @@ internal sealed class ClientCalls
     private readonly IActorRef actor;
     private readonly KnownCluster cluster;
     private readonly string clusterName;
+    private readonly ConcurrentDictionary<string, IdleWatches> idleWatches = new(StringComparer.Ordinal);
     private readonly CancellationToken ended;
 
     /// <param name="clock">The clock for sessions and leases. Null: the platform's.</param>
@@ -181,6 +183,9 @@ internal sealed class ClientCalls
         var reply = await pending.Done.ConfigureAwait(false);
         return reply.Failed is { } failed ? throw CallFailure.FromProto(failed) : reply;
     }
+
+    /// <param name="machine">Empty: the registers.</param>
+    public IdleWatches IdleWatchesOf(string machine) => idleWatches.GetOrAdd(machine, static (name, client) => new(client, name), this);
 
     /// <summary>Lets the member forget the watch.</summary>
     public void EndWatch(ulong id)

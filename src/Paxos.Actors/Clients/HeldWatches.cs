@@ -25,24 +25,24 @@ internal sealed class HeldWatches(PendingCalls pending)
 
     public void OnCall(PendingCall call)
     {
-        if (call.Watch is { } next)
-            watches[next.Id] = (call, watches.GetValueOrDefault(next.Id).Member);
+        if (call.WatchId is { } id)
+            watches[id] = (call, watches.GetValueOrDefault(id).Member);
     }
 
     public void OnSent(PendingCall call, Address member)
     {
-        if (call.Watch is not { } next)
+        if (call.WatchId is not { } id)
             return;
-        if (watches.GetValueOrDefault(next.Id).Member != member)
-            Release(next.Id);
-        watches[next.Id] = (call, member);
+        if (watches.GetValueOrDefault(id).Member != member)
+            Release(id);
+        watches[id] = (call, member);
     }
 
     public void End(ulong id)
     {
         Release(id);
         if (watches.Remove(id, out var watch) && pending.Contains(watch.Last))
-            pending.Take(watch.Last);
+            pending.Take(watch.Last).LoseWatch();
     }
 
     /// <summary>Releases the watches at a member that gets no more calls for them. A slow consumer's watch has no call to move.</summary>
@@ -53,7 +53,7 @@ internal sealed class HeldWatches(PendingCalls pending)
         left.Select(each => each.Key).ToList().ForEach(Release);
     }
 
-    /// <summary>Keeps each watch whose consumer is busy with a page. Its reset and its queue may have more than the history.</summary>
+    /// <summary>Keeps each watch that is idle, or whose consumer is busy. A reset and a queue may have more than the history.</summary>
     public void OnTick(TimeSpan now)
     {
         if (now - keptAt < KeepInterval)

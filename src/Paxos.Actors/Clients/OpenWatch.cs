@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Registers;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -15,6 +16,20 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeP
     private ulong nextPage;
     private long idleSince = time.GetTimestamp();
     private int isBusy;
+    private int isParked;
+
+    private bool HasEvent => coming is { IsCompletedSuccessfully: true, Result: true };
+
+    /// <summary>Completes with the task, or when a call has waited long enough. A timeout would cost an exception.</summary>
+    public static async Task WaitAsync(Task arrival, TimeProvider time)
+    {
+        if (arrival.IsCompleted)
+            return;
+        var over = new TaskCompletionSource();
+        using var timer = time.CreateTimer(
+            static over => ((TaskCompletionSource)over!).TrySetResult(), over, LongestWait, Timeout.InfiniteTimeSpan);
+        await Task.WhenAny(arrival, over.Task).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Returns the events that have arrived. If there are none, the method waits for up to 2 seconds. The page is empty if none arrives.
@@ -34,29 +49,34 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeP
                 throw new WatchLostException();
             nextPage++;
             source ??= events.GetAsyncEnumerator(ending.Token);
-            var result = new Proto.WatchPage();
             coming ??= source.MoveNextAsync().AsTask();
-            await ((Task)coming).WaitAsync(LongestWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            for (var bytes = 0; coming.IsCompleted;)
-            {
-                if (!await coming.ConfigureAwait(false))
-                    throw new NotAppliedException(NotAppliedReason.NoQuorum, "The watch has ended at this node.");
-                var item = source.Current;
-                bytes += item.CalculateSize();
-                // The event goes to the next page. One value alone may fill a frame, and remoting drops larger messages.
-                if (result.Items.Count > 0 && bytes > Batches.MaxBytes)
-                    break;
-                result.Items.Add(item);
-                coming = source.MoveNextAsync().AsTask();
-            }
-            return result;
+            await WaitAsync(coming, time).ConfigureAwait(false);
+            if (coming.IsCompleted && !await coming.ConfigureAwait(false))
+                throw new NotAppliedException(NotAppliedReason.NoQuorum, "The watch has ended at this node.");
+            return TakePage(Batches.MaxBytes, takesAnyFirst: true);
         }
         finally
         {
-            Keep();
-            Interlocked.Exchange(ref isBusy, 0);
-            if (ending.IsCancellationRequested)
-                LetGo();
+            EndRequest();
+        }
+    }
+
+    /// <summary>Returns a task that ends with the next event or the watch. Null: the watch is parked, or has not begun.</summary>
+    public Task? TryPark() => Interlocked.Exchange(ref isParked, 1) == 0 ? coming : null;
+
+    /// <summary>Returns the events that have arrived and fit. Null: the watch has ended, or a request is running.</summary>
+    public Proto.WatchPage? Unpark(int maxBytes)
+    {
+        Volatile.Write(ref isParked, 0);
+        if (Interlocked.Exchange(ref isBusy, 1) == 1)
+            return null;
+        try
+        {
+            return HasEvent && !ending.IsCancellationRequested ? TakePage(maxBytes, takesAnyFirst: false) : null;
+        }
+        finally
+        {
+            EndRequest();
         }
     }
 
@@ -78,6 +98,30 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeP
             return;
         ending.Cancel();
         LetGo();
+    }
+
+    // One value alone may fill a frame, and remoting drops larger messages. So an event that does not fit goes to the next page.
+    private Proto.WatchPage TakePage(int maxBytes, bool takesAnyFirst)
+    {
+        var page = new Proto.WatchPage { IsIdle = true };
+        for (var bytes = 0; HasEvent; coming = source.MoveNextAsync().AsTask())
+        {
+            var item = source!.Current;
+            bytes += item.CalculateSize();
+            page.IsIdle &= item.Kind == (uint)RegisterEventKind.Progress;
+            if (bytes > maxBytes && !(takesAnyFirst && page.Items.Count == 0))
+                break;
+            page.Items.Add(item);
+        }
+        return page;
+    }
+
+    private void EndRequest()
+    {
+        Keep();
+        Interlocked.Exchange(ref isBusy, 0);
+        if (ending.IsCancellationRequested)
+            LetGo();
     }
 
     // Only the thread that sets isBusy may dispose of the source. A source that is not disposed would collect events forever.

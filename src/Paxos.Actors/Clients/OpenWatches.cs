@@ -11,6 +11,7 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
     private const int MaxWatches = 100_000;
 
     private readonly Dictionary<(ulong Caller, ulong Watch), Held> watches = [];
+    private readonly Dictionary<(ulong Caller, ulong Id), (OpenIdleWatches Set, User? User)> idleSets = [];
     private int internalWatches;
 
     public void EndAll()
@@ -22,6 +23,8 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
     public void EndIdle(TimeSpan idle)
     {
         foreach (var (key, _) in watches.Where(each => each.Value.Watch.TryEnd(idle)).ToList())
+            End(key);
+        foreach (var (key, _) in idleSets.Where(each => each.Value.Set.SinceLastCall >= idle).ToList())
             End(key);
     }
 
@@ -42,10 +45,27 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
         _ = box.AnswerAsync(call.Id, async () =>
         {
             var page = await watch.NextAsync(next.Page).ConfigureAwait(false);
-            // The events may be from after the user's removal. The client then begins again, and that call is checked.
-            return user is null || check!.Holds(user) ? new Proto.Reply { Events = page } : throw new WatchLostException();
+            return Checked(user, new Proto.Reply { Events = page });
         });
     }
+
+    /// <summary>Answers the call for the idle watches of a client. Each watch was checked for this user when it began.</summary>
+    public void ContinueIdle(Proto.Call call, ReplyBox box, User? user)
+    {
+        var key = (box.Number, call.Idle.Id);
+        if (call.Idle.Page == 0 && idleSets.Count < MaxWatches)
+            idleSets.TryAdd(key, (new OpenIdleWatches(time), user));
+        if (!idleSets.TryGetValue(key, out var idle) || !Equals(idle.User, user))
+            throw new WatchLostException();
+        _ = box.AnswerAsync(
+            call.Id, async () => Checked(user, new Proto.Reply { Idle = await idle.Set.NextAsync(call.Idle, Find).ConfigureAwait(false) }));
+
+        OpenWatch? Find(ulong id) => watches.TryGetValue((box.Number, id), out var held) && Equals(held.User, user) ? held.Watch : null;
+    }
+
+    // The events may be from after the user's removal. The client then begins again, and that call is checked.
+    private Proto.Reply Checked(User? user, Proto.Reply reply) =>
+        user is null || check!.Holds(user) ? reply : throw new WatchLostException();
 
     private OpenWatch WatchOf(ulong caller, User? user, Proto.WatchNext asked, Func<ulong?, IAsyncEnumerable<Proto.WatchEvent>> begin)
     {
@@ -67,6 +87,7 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
 
     private void End((ulong Caller, ulong Watch) key)
     {
+        idleSets.Remove(key);
         if (!watches.Remove(key, out var held))
             return;
         held.Watch.Dispose();

@@ -7,11 +7,14 @@ namespace Paxos.Actors.Clients;
 /// Finds the calls that other members get too, before the client gives up on a member that hangs or is cut off. A session may end before
 /// that, so its renewal cannot wait. A decision needs no leader, so it need not wait.
 /// </summary>
+/// <remarks>
+/// All copies of a renewal end in the same log. So a member gets one call of a service as a probe, and the others only if it answers first.
+/// </remarks>
 /// <param name="patience">A renewal is overdue after this time.</param>
-internal sealed class OverdueCalls(TimeSpan patience)
+internal sealed class OverdueCalls(PendingCalls pending, TimeSpan patience)
 {
-    private readonly SortedDictionary<ulong, (PendingCall Call, TimeSpan DueAt)> renewals = [];
-    private readonly Dictionary<ulong, PendingCall> decisions = [];
+    private readonly Dictionary<ServiceRoute, Renewals> renewals = [];
+    private readonly CallQueue decisions = new(pending, static (call, _) => !call.Done.IsCompleted);
 
     // A little less than two ticks of the client, unless the decisions of this cluster are slow.
     private readonly AnswerTimes decisionTimes = new(new RetryDelays(patience * 0.75, patience * 8));
@@ -19,15 +22,18 @@ internal sealed class OverdueCalls(TimeSpan patience)
     // Decisions are overdue only if the member answers none of them. Copies would add to the load of a member that is just busy.
     private TimeSpan progressAt;
 
+    // Includes the canceled ones. Otherwise callers with a short timeout would never see a stall.
+    private int decisionCount;
+
     public void Add(PendingCall call, TimeSpan now)
     {
         if (call.IsRenewal)
-            renewals.Add(call.Call.Id, (call, now + patience));
+            (renewals.GetValueOrDefault(call.Route) ?? (renewals[call.Route] = new(pending, patience))).Calls.Add(call, now);
         if (!call.IsOfDecision)
             return;
-        if (decisions.Count == 0)
+        if (decisionCount++ == 0)
             progressAt = now;
-        decisions.Add(call.Call.Id, call);
+        decisions.Add(call, now);
     }
 
     public void OnAnswered(PendingCall call, Address member, TimeSpan now)
@@ -42,29 +48,56 @@ internal sealed class OverdueCalls(TimeSpan patience)
 
     public void Remove(PendingCall call)
     {
-        if (call.IsRenewal)
-            renewals.Remove(call.Call.Id);
-        else if (call.IsOfDecision)
-            decisions.Remove(call.Call.Id);
+        // Reading First drops the calls that have ended.
+        if (call.IsRenewal && renewals.GetValueOrDefault(call.Route) is { Calls.First: null })
+            renewals.Remove(call.Route);
+        if (!call.IsOfDecision)
+            return;
+        decisionCount--;
+        _ = decisions.First;
     }
 
-    public bool IsAny(TimeSpan now) => AreDecisionsStalled(now) || renewals.Values.Any(renewal => renewal.DueAt <= now);
+    public bool IsAny(TimeSpan now) => AreDecisionsStalled(now) || renewals.Values.Any(ofRoute => ofRoute.ProbeAt(now) is not null);
 
-    /// <summary>Returns the overdue renewals that this member does not have yet. Each member gets a renewal once.</summary>
-    public IEnumerable<PendingCall> TakeRenewals(Address member, TimeSpan now) =>
-        Take(renewals.Values.Where(renewal => renewal.DueAt <= now).Select(renewal => renewal.Call), member);
+    /// <summary>Returns a probe for each service with overdue renewals, unless this member has that probe.</summary>
+    public List<PendingCall> TakeRenewals(Address member, TimeSpan now) =>
+        [.. renewals.Values.Select(ofRoute => ofRoute.ProbeAt(now)).OfType<PendingCall>().Where(call => call.TryProbe(member))];
 
-    /// <summary>As <see cref="TakeRenewals"/>. The next member gets them only later, because proposers disturb each other.</summary>
-    public IEnumerable<PendingCall> TakeDecisions(Address member, TimeSpan now)
+    /// <summary>As <see cref="TakeRenewals"/>. The next member gets a probe only later, because proposers disturb each other.</summary>
+    public List<PendingCall> TakeDecisions(Address member, TimeSpan now)
     {
-        var taken = AreDecisionsStalled(now) ? Take(decisions.Values.Where(call => !call.Done.IsCompleted), member) : [];
-        if (taken.Count > 0)
-            progressAt = now;
-        return taken;
+        if (!AreDecisionsStalled(now) || decisions.Rotate(now) is not { } call || !call.TryProbe(member))
+            return [];
+        progressAt = now;
+        return [call];
     }
 
-    private bool AreDecisionsStalled(TimeSpan now) => decisions.Count > 0 && now - progressAt >= decisionTimes.Wait();
+    /// <summary>Returns the overdue calls of the route that this member does not have yet.</summary>
+    public List<PendingCall> TakeAll(ServiceRoute route, Address member, TimeSpan now)
+    {
+        var overdue = route.Service == Services.Decisions
+            ? decisions.Through(now)
+            : renewals.GetValueOrDefault(route)?.Calls.Through(now - patience) ?? [];
+        return [.. overdue.Where(call => call.TryCopy(member))];
+    }
 
-    private static List<PendingCall> Take(IEnumerable<PendingCall> calls, Address member) =>
-        [.. calls.Where(call => call.SentTo != member && call.CopiedTo.Add(member))];
+    private bool AreDecisionsStalled(TimeSpan now) => decisionCount > 0 && now - progressAt >= decisionTimes.Wait();
+
+    private sealed class Renewals(PendingCalls pending, TimeSpan patience)
+    {
+        private PendingCall? probe;
+        private TimeSpan chosenAt;
+
+        public CallQueue Calls { get; } = new(pending, static (_, _) => true);
+
+        // The overdue calls take turns, because the copies of a probe may be lost or refused.
+        public PendingCall? ProbeAt(TimeSpan now)
+        {
+            if (probe is not null && !pending.Contains(probe))
+                probe = null;
+            if ((probe is null || now - chosenAt >= 2 * patience) && now - Calls.First?.Since >= patience)
+                (probe, chosenAt) = (Calls.Rotate(now), now);
+            return probe;
+        }
+    }
 }

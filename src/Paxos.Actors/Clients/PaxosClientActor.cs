@@ -45,7 +45,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         choice = new ClusterChoice(settings, cluster, members, line => strangers.Warn(line));
         outages = new ClientOutages(Context.System, settings, members, log);
         pending = new PendingCalls(settings);
-        routes = new ServiceRoutes(settings, cluster);
+        routes = new ServiceRoutes(settings, cluster, pending);
         sender = new CallSender(Context, settings, cluster, members, pending, routes);
         retries = new CallRetries(settings, pending, sender, routes);
     }
@@ -128,6 +128,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         if (observer?.RefusesCall() != true && pending.TryAdd(call, Monotonic))
         {
             call.Route = routes.Use(Services.Of(call.Call), Monotonic);
+            pending.Overdue.Add(call, Monotonic);
             sender.Watches.OnCall(call);
             sender.Enqueue(call);
             return;
@@ -158,11 +159,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         if (routes.Find(address)?.Receptionist.Equals(receptionist) == false)
             OnGone(address);
         routes.Find(address)?.OnHeard(replies.Taken, Monotonic);
-        foreach (var reply in replies.Items)
-        {
-            if (pending.Find(reply.Id) is { } call)
-                retries.OnReply(call, reply, address, replies.IsServing, Monotonic);
-        }
+        retries.OnReplies(replies, address, Monotonic);
         if (!replies.IsServing)
             Abandon(address);
         else if (replies.Items.Count == 0)
@@ -254,10 +251,10 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         outages.OnTick(Home, isUndecided: choice.IsPending);
         while (pending.TakeExpired(Monotonic) is { } expired)
             Expire(expired);
-        sender.Requeue();
+        sender.DropEnded();
         sender.Watches.OnTick(Monotonic);
         routes.Lost(Monotonic).ForEach(address => Leave(address, isFailing: true));
-        routes.OnTick(pending, Monotonic);
+        routes.OnTick(Monotonic);
         retries.RepeatStranded(Monotonic);
         isPingDue = !isPingDue;
         if (isPingDue && settings.Discovery is { IsExact: true })

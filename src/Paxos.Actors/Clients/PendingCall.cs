@@ -12,6 +12,8 @@ namespace Paxos.Actors.Clients;
 /// </param>
 internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimited = true) : INoSerializationVerificationNeeded
 {
+    private static readonly Proto.Reply NoEvents = new();
+
     private readonly TaskCompletionSource<Proto.Reply> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Proto.Call Call => call;
@@ -52,12 +54,14 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <summary>The members that have an additional copy, see <see cref="OverdueCalls"/>.</summary>
     public HashSet<Address> CopiedTo => field ??= [];
 
-    /// <summary>True if the call continues something that only its member has.</summary>
-    public bool IsWatch =>
-        call.CallCase is Proto.Call.CallOneofCase.Watch or Proto.Call.CallOneofCase.MachineWatch or Proto.Call.CallOneofCase.Wait;
+    /// <summary>True if a copy of the call tests another member for the whole route.</summary>
+    public bool IsProbe { get; private set; }
 
-    /// <summary>Null: the call asks for no events of a watch.</summary>
-    public Proto.WatchNext? Watch => call.Watch ?? call.MachineWatch?.Next;
+    /// <summary>True if the call continues something that only its member has.</summary>
+    public bool IsWatch => WatchId is not null || call.CallCase is Proto.Call.CallOneofCase.Wait;
+
+    /// <summary>The id of the watch, or of the set of idle watches, whose events the call asks for. Null: there is none.</summary>
+    public ulong? WatchId => (call.Watch ?? call.MachineWatch?.Next)?.Id ?? call.Idle?.Id;
 
     public bool IsOfDecision => call.CallCase is Proto.Call.CallOneofCase.Decide or Proto.Call.CallOneofCase.Read;
 
@@ -82,6 +86,23 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
         or Proto.Call.CallOneofCase.Decide
         || call.Retire is { DryRun: false };
 
+    /// <summary>Returns true if the member is to get an additional copy. Each member gets a call once.</summary>
+    public bool TryCopy(Address member) => SentTo != member && CopiedTo.Add(member);
+
+    /// <inheritdoc cref="TryCopy"/>
+    public bool TryProbe(Address member)
+    {
+        if (!TryCopy(member))
+            return false;
+        IsProbe = true;
+        return true;
+    }
+
+    /// <summary>Ends a call whose member no longer has its watch.</summary>
+    /// <remarks>A watch gets a reply without events. Thousands may move at once, and an exception for each would stall the app.</remarks>
+    public void LoseWatch() =>
+        done.TrySetResult(WatchId is null ? new() { Failed = CallFailure.ToProto(new WatchLostException()) } : NoEvents);
+
     /// <summary>Ends the call with a member's reply. A refusal of one copy says nothing about the others.</summary>
     public void Complete(Proto.Reply reply)
     {
@@ -89,6 +110,10 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
         {
             Fail(new OutcomeUnknownException(
                 $"The call was sent to two members. One did not apply it: {failed.Message} The other one may have applied it."));
+        }
+        else if (reply.Failed is { } lost && CallFailure.IsWatchLost(lost))
+        {
+            LoseWatch();
         }
         else
         {

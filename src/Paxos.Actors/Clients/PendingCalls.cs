@@ -17,7 +17,7 @@ internal sealed class PendingCalls(ClientSettings settings)
     private int limited;
     private long bytes;
 
-    public OverdueCalls Overdue { get; } = new(settings.PingInterval);
+    public OverdueCalls Overdue => field ??= new(this, settings.PingInterval);
 
     /// <summary>True if a caller waits for more than the next events of a watch.</summary>
     public bool IsAnyAwaited => byId.Count > watches;
@@ -45,7 +45,6 @@ internal sealed class PendingCalls(ClientSettings settings)
             (limited, bytes) = (limited + 1, bytes + call.Bytes);
         watches += call.IsWatch ? 1 : 0;
         deadlines.Enqueue((now + settings.OperationTimeout, lastId));
-        Overdue.Add(call, now);
         return true;
     }
 

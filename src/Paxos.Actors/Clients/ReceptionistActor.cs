@@ -287,6 +287,9 @@ internal sealed class ReceptionistActor(
                     .WatchAsync(next.Key, next.IsPrefix, after, CancellationToken.None, ModeOf(next))
                     .ConvertAsync(WatchFormat.ToProto));
                 break;
+            case Proto.Call.CallOneofCase.Idle:
+                watches.ContinueIdle(call, box, user);
+                break;
             case Proto.Call.CallOneofCase.Revoke:
                 var log = LogToRevoke(call.Revoke.Machine, user);
                 _ = box.AnswerAsync(call.Id, async () =>

@@ -41,7 +41,8 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
-        new RemoteWatch<RegisterEvent>(client, CallFor, WatchFormat.ToRegisterEvent, next => WatchStep.Of(next, isPrefix))
+        new RemoteWatch<RegisterEvent>(
+            client, client.IdleWatchesOf(machine: ""), CallFor, WatchFormat.ToRegisterEvent, next => WatchStep.Of(next, isPrefix))
             .RunAsync(keyOrPrefix, isPrefix, after, mode, ct);
 
     public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix) => client.SourceOf(keyOrPrefix, isPrefix);
@@ -81,7 +82,7 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
 
     public IAsyncEnumerable<TopicEvent> WatchAsync(
         string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct, WatchMode mode = default) =>
-        new RemoteWatch<TopicEvent>(client, CallFor, WatchFormat.ToTopicEvent, WatchStep.Of)
+        new RemoteWatch<TopicEvent>(client, client.IdleWatchesOf(name), CallFor, WatchFormat.ToTopicEvent, WatchStep.Of)
             .RunAsync(topicOrPrefix, isPrefix, after, mode, ct);
 
     public WatchSource? Source => client.SourceOf(name);

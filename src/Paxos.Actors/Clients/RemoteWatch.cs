@@ -8,9 +8,14 @@ using Proto = Paxos.Actors.Wire.Proto;
 namespace Paxos.Actors.Clients;
 
 /// <summary>One watch of a client, at one member after another. No event is missing or repeated, and no outage ends it.</summary>
+/// <param name="idle">Carries the watch while it has no events.</param>
 /// <param name="ask">Makes the call that asks for the next events.</param>
 internal sealed class RemoteWatch<TEvent>(
-    ClientCalls client, Func<Proto.WatchNext, Proto.Call> ask, Func<Proto.WatchEvent, TEvent> convert, Func<TEvent, WatchStep> stepOf)
+    ClientCalls client,
+    IdleWatches idle,
+    Func<Proto.WatchNext, Proto.Call> ask,
+    Func<Proto.WatchEvent, TEvent> convert,
+    Func<TEvent, WatchStep> stepOf)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
 
@@ -33,9 +38,14 @@ internal sealed class RemoteWatch<TEvent>(
             using var canceling = ct.Register(() => client.EndWatch(next.Id));
             try
             {
-                // A page counts only if the client has not moved to a restored cluster, in which the position means nothing.
-                while (!isBehind && await NextAsync(next, ct).ConfigureAwait(false) is { } page && client.Lineage?.Floor == floor)
+                for (IdleWatches.Inbox? inbox = null; !isBehind;)
                 {
+                    if (inbox is not null)
+                        await inbox.Arrival.WaitAsync(ct).ConfigureAwait(false);
+                    var page = inbox is null ? await NextAsync(next, ct).ConfigureAwait(false) : inbox.Take();
+                    // A page counts only if the client has not moved to a restored cluster, in which the position means nothing.
+                    if (page is null || client.Lineage?.Floor != floor)
+                        break;
                     foreach (var item in page.Items)
                     {
                         var @event = convert(item);
@@ -47,12 +57,14 @@ internal sealed class RemoteWatch<TEvent>(
                             yield return @event;
                         ct.ThrowIfCancellationRequested();
                     }
-                    next = next.Clone();
-                    next.Page++;
+                    if (inbox is null)
+                        next = new Proto.WatchNext(next) { Page = next.Page + 1 };
+                    inbox = page.IsIdle ? inbox ?? idle.Add(next.Id) : null;
                 }
             }
             finally
             {
+                idle.Remove(next.Id);
                 client.EndWatch(next.Id);
             }
         }
@@ -66,10 +78,6 @@ internal sealed class RemoteWatch<TEvent>(
             try
             {
                 return (await client.CallAsync(ask(next), mayRepeat: false, ct, isLimited: !next.IsInternal).ConfigureAwait(false)).Events;
-            }
-            catch (WatchLostException)
-            {
-                return null;
             }
             catch (PaxosException e) when (MayPass(e))
             {

@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace Paxos.Actors.Clients;
 
 /// <summary>The routes of the services that a client uses, and the members that have answered its pings.</summary>
-internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluster)
+internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluster, PendingCalls pending)
 {
     // Pings stop asking about a service this long after the deadline of its last call.
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(10);
@@ -35,7 +35,7 @@ internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluste
     public ServiceRoute Use(string service, TimeSpan now)
     {
         if (!routes.TryGetValue(service, out var route))
-            routes.Add(service, route = new ServiceRoute(service, 2 * settings.PingInterval) { WasServed = served.Remove(service) });
+            routes.Add(service, route = new(service, 2 * settings.PingInterval, pending) { WasServed = served.Remove(service) });
         route.UsedAt = now;
         return route;
     }
@@ -83,21 +83,13 @@ internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluste
         return true;
     }
 
-    public void OnTick(PendingCalls pending, TimeSpan now)
+    public void OnTick(TimeSpan now)
     {
         foreach (var route in All.ToList())
         {
-            route.Overdue = null;
+            route.OnTick(Home, now);
             if (now - route.UsedAt > settings.OperationTimeout + IdleAfter && routes.Remove(route.Service) && route.WasServed)
                 served.Add(route.Service);
-        }
-        if (Home is not { } home)
-            return;
-        foreach (var call in pending.Where(call => call.MayHedge && call.Route.IsOverdue(call, call.Route.Detour ?? home, now)))
-        {
-            // The oldest call may have been to all members.
-            if (call.Route.Overdue is not { } older || call.CopiedTo.Count < older.CopiedTo.Count)
-                call.Route.Overdue = call;
         }
     }
 }

@@ -19,6 +19,7 @@ internal static class Services
         Call.CallOneofCase.MachineQuery => call.MachineQuery.Machine,
         Call.CallOneofCase.MachineWatch => call.MachineWatch.Machine,
         Call.CallOneofCase.SessionCommand => call.SessionCommand.Machine,
+        Call.CallOneofCase.Idle => call.Idle.Machine is "" ? Registers : call.Idle.Machine,
         Call.CallOneofCase.Revoke => call.Revoke.Machine is "" ? Registers : call.Revoke.Machine,
         _ => Decisions,
     };

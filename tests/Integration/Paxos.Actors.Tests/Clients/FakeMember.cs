@@ -60,6 +60,9 @@ internal sealed class FakeMember
 
     public bool IsServing { get; set; } = true;
 
+    /// <summary>What it reports for each service.</summary>
+    public Proto.Fitness Fitness { get; set; } = Proto.Fitness.Serves;
+
     /// <summary>The time that it takes to answer a ping.</summary>
     public TimeSpan Delay { get; set; }
 
@@ -133,7 +136,8 @@ internal sealed class FakeMember
             if (replies.Items.Count == 0)
             {
                 (replies.Cluster, replies.Lineage) = (member.Cluster, FormationFormat.ToProto(member.Lineage));
-                replies.Standing = new() { Services = { calls.Services.ToDictionary(service => service, _ => Proto.Fitness.Serves) } };
+                replies.Standing = new() { Services = { calls.Services.ToDictionary(service => service, _ => member.Fitness) } };
+                replies.Standing.HearsQuorum = true;
             }
             if (calls.Items.Count == 0 && member.Delay > TimeSpan.Zero)
                 Context.System.Scheduler.ScheduleTellOnce(member.Delay, Sender, new Replies(replies), Self);
