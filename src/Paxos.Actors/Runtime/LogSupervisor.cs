@@ -72,8 +72,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         }
     }
 
-    private IActorRef StartWatches() => Context.Watch(
-        Context.ActorOf(WatchesActor.Props(log.Settings, log.HistoryLimits, log.Group.Node.Settings.Buffers.Watches), "watches"));
+    private IActorRef StartWatches() => Context.Watch(Context.ActorOf(
+        WatchesActor.Props(log.Settings, log.HistoryLimits, log.Audience, log.Group.Node.Settings.Buffers.Watches), "watches"));
 
     private Props PropsOf(Role role) => role switch
     {

@@ -80,7 +80,14 @@ internal static class EnvelopeFormat
                 EpochFormat.Write(envelope.Message, proto);
                 break;
             case FetchRows m:
-                proto.FetchRows = new() { After = m.After, MorePages = m.MorePages, KnowsRanges = true, RangesAfter = m.RangesAfter };
+                proto.FetchRows = new()
+                {
+                    After = m.After,
+                    MorePages = m.MorePages,
+                    KnowsRanges = true,
+                    RangesAfter = m.RangesAfter,
+                    WantsNames = m.WantsNames,
+                };
                 break;
             case Retired m:
                 proto.Retired = new Proto.Retired { Range = DecisionFormat.ToProto(m.Range) };
@@ -141,6 +148,7 @@ internal static class EnvelopeFormat
             {
                 MorePages = proto.FetchRows.MorePages,
                 RangesAfter = proto.FetchRows.RangesAfter,
+                WantsNames = proto.FetchRows.WantsNames,
             },
             Proto.Envelope.MessageOneofCase.Retired => new Retired(DecisionFormat.ValidRange(proto.Retired.Range)),
             Proto.Envelope.MessageOneofCase.StoreRange =>

@@ -22,7 +22,7 @@ internal sealed class MultiPaxosFormat : IProtocolFormat
                 };
                 break;
             case Accepted m:
-                proto.LogAccepted = new Proto.LogAccepted { Ballot = m.Ballot.ToProto(), Slot = m.Slot };
+                proto.LogAccepted = new Proto.LogAccepted { Ballot = m.Ballot.ToProto(), Slot = m.Slot, CanWait = m.CanWait };
                 break;
             case Chosen m:
                 proto.LogChosen = new Proto.LogChosen
@@ -65,7 +65,7 @@ internal sealed class MultiPaxosFormat : IProtocolFormat
     {
         MessageCase.LogAccept when proto.LogAccept is var m =>
             new Accept(m.Ballot.FromProto(), m.Slot, LogFormat.FromProto(m.Entry), m.First, m.ChosenThrough),
-        MessageCase.LogAccepted => new Accepted(proto.LogAccepted.Ballot.FromProto(), proto.LogAccepted.Slot),
+        MessageCase.LogAccepted when proto.LogAccepted is var m => new Accepted(m.Ballot.FromProto(), m.Slot) { CanWait = m.CanWait },
         MessageCase.LogChosen when proto.LogChosen is var m =>
             new Chosen(m.Ballot.FromProto(), m.First, m.Through, m.WantsLearned, m.IsToVote),
         MessageCase.Confirm => new Confirm(proto.Confirm.Ballot.FromProto(), proto.Confirm.Round),

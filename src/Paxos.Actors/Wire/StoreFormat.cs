@@ -30,11 +30,18 @@ internal static class StoreFormat
             items.Text(name);
             items.Bytes(value.Bytes.Span);
         }
+        var names = new CanonicalWriter();
+        foreach (var (name, digest) in rows.Names.AsSpan())
+        {
+            names.Text(name);
+            names.Number(unchecked((ulong)digest));
+        }
         return new Proto.Rows
         {
             Source = rows.Source.ToProto(),
             After = rows.After,
             Items = Wrap(items),
+            Names = Wrap(names),
             State = Wrap(state),
             Burst = rows.Burst.ToProto(),
             Ranges = UnsafeByteOperations.UnsafeWrap(rows.State.Retired.Encode()),
@@ -51,10 +58,14 @@ internal static class StoreFormat
         var items = ImmutableArray.CreateBuilder<ChosenRow>();
         for (var reader = new CanonicalReader(proto.Items.Span); reader.Remaining > 0;)
             items.Add(new ChosenRow(reader.Text(), new Value(reader.Bytes().ToArray())));
+        var names = ImmutableArray.CreateBuilder<RowName>();
+        for (var reader = new CanonicalReader(proto.Names.Span); reader.Remaining > 0;)
+            names.Add(new RowName(reader.Text(), unchecked((long)reader.Number())));
         var ofState = new CanonicalReader(proto.State.Span);
         var state = StoreState.Read(ref ofState) with { Retired = RetiredRanges.Decode(proto.Ranges.Span), Vacant = proto.Vacant };
         return new Rows(proto.Source.FromProto(), proto.After, items.DrainToImmutable(), state)
         {
+            Names = names.DrainToImmutable(),
             Skipped = proto.Skipped,
             RangesAfter = proto.RangesAfter,
             RangesThrough = proto.RangesThrough,

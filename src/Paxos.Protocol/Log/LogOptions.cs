@@ -44,6 +44,14 @@ public sealed record LogOptions
     /// </summary>
     internal bool HasShortReads { get; init; }
 
+    /// <summary>
+    /// Asked for each vote of a Multi-Paxos follower. Returns true if nobody waits for the entry on this node. Null: never.
+    /// </summary>
+    internal Func<Now, bool>? CanWait { get; init; }
+
+    /// <summary>A follower that can wait learns within this time that an entry is chosen, even if no other entry follows.</summary>
+    internal static readonly TimeSpan ChosenWithin = TimeSpan.FromMilliseconds(10);
+
     /// <summary>Writing this many bytes of a snapshot costs about as much as one slot in the log.</summary>
     public const int SlotBytes = 4096;
 

@@ -43,7 +43,7 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
                 On(from, m, effects);
                 break;
             case Accept m:
-                On(from, m, effects);
+                On(from, m, now, effects);
                 break;
             case Chosen m:
                 On(from, m, effects);
@@ -113,7 +113,7 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
     }
 
     /// <summary>Phase 2b.</summary>
-    private void On(NodeId from, Accept accept, Effects effects)
+    private void On(NodeId from, Accept accept, Now now, Effects effects)
     {
         // The proposer of the higher ballot relies on this entry not being accepted any more.
         if (accept.Ballot < promised)
@@ -144,7 +144,7 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
         {
             Assertion.Holds(accepted.Entry == accept.Entry, Assertion.OneValueABallot, "A leader has proposed two entries for one slot at one ballot.");
         }
-        effects.Send(from, new Accepted(accept.Ballot, accept.Slot));
+        effects.Send(from, new Accepted(accept.Ballot, accept.Slot) { CanWait = from != self && options.CanWait?.Invoke(now) == true });
     }
 
     private void On(NodeId from, Chosen chosen, Effects effects)

@@ -24,6 +24,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
     private readonly ReadRounds reads = context.Reads;
     private readonly LogOptions options = context.Options;
     private readonly ProposedSlots slots = new();
+    private readonly IdleVoters idle = new();
 
     private readonly ProgressTracker progress = new();
     private ulong first = first;
@@ -71,14 +72,18 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
             var slot = next++;
             slots.Add(slot, entry, group.Configuration, new Unanswered(now, own.Answers.Wait()));
             toldThrough = chosenThrough;
+            idle.OnTold();
             foreach (var voter in group.Configuration.Voters.AsSpan())
                 effects.Send(voter.Id, new Accept(own.Ballot, slot, entry, first, chosenThrough));
             context.Retry.Start(effects);
         }
         if (toldThrough < chosenThrough)
-            Announce(effects);
-        else if (learnersToldThrough < chosenThrough)
+            AnnounceToWaiting(now, effects);
+        if (learnersToldThrough < chosenThrough)
             AnnounceToLearners(effects);
+        // A successor, and the voters of the next configuration, need the whole log.
+        if (Service is not { HasPendingChange: false } service || service.Successor != default)
+            AnnounceToIdle(effects);
         PaceWaiting(now, effects);
     }
 
@@ -104,6 +109,10 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
     /// <summary>Phase 2b. Returns the configuration that is chosen now and ends this leadership, or null.</summary>
     public Configuration? On(NodeId node, Accepted accepted, Now now, Effects effects)
     {
+        if (accepted.CanWait)
+            idle.OnIdle(node, accepted.Slot);
+        else
+            Wake(node, effects);
         if (slots.On(node, accepted, group.Configuration) is { } complete)
             own.Answers.Add(complete.Request, now);
         var before = chosenThrough;
@@ -243,9 +252,36 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
     public void Announce(Effects effects)
     {
         toldThrough = chosenThrough;
+        idle.OnTold();
         foreach (var voter in group.Configuration.Voters.AsSpan())
             effects.SendNow(voter.Id, Mark);
         AnnounceToLearners(effects);
+    }
+
+    /// <summary>Somebody waits on this node, so it learns at once what is chosen.</summary>
+    public void Wake(NodeId node, Effects effects)
+    {
+        if (idle.Wake(node, next))
+            effects.SendNow(node, Mark);
+    }
+
+    /// <summary>Sends each Chosen that was held back.</summary>
+    public void AnnounceToIdle(Effects effects)
+    {
+        while (idle.Release() is { } voter)
+            effects.SendNow(voter, Mark);
+    }
+
+    private void AnnounceToWaiting(Now now, Effects effects)
+    {
+        toldThrough = chosenThrough;
+        foreach (var voter in group.Configuration.Voters.AsSpan())
+        {
+            if (idle.TryHold(voter.Id))
+                context.Pace.Start(now.MonotonicMs + (ulong)LogOptions.ChosenWithin.TotalMilliseconds, now, effects);
+            else
+                effects.SendNow(voter.Id, Mark);
+        }
     }
 
     // Learners get no Accept, which would tell them.
@@ -331,6 +367,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
         adopted?.Write(writer);
         slots.Write(writer);
         progress.Write(writer);
+        idle.Write(writer);
         foreach (var number in (ReadOnlySpan<ulong>)[first, next, chosenThrough, toldThrough, learnersToldThrough, barrier, fence, (ulong)stalls])
             writer.Number(number);
         writer.Flag(isOwnAcceptorSilent);
@@ -344,6 +381,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
         adopted?.Read(ref reader);
         slots.Read(group.Configuration, ref reader);
         progress.Read(ref reader);
+        idle.Read(ref reader);
         first = reader.Number();
         next = reader.Number();
         chosenThrough = reader.Number();

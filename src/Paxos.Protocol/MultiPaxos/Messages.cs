@@ -50,7 +50,10 @@ public sealed record Accept(Ballot Ballot, ulong Slot, Entry Entry, ulong First,
 /// <summary>Phase 2b, acceptor to proposer.</summary>
 public sealed record Accepted(Ballot Ballot, ulong Slot) : LogAccepted
 {
-    public override string ToString() => $"Accepted({Ballot}, {Slot})";
+    /// <summary>True if nobody waits on the sender's node, so the next <see cref="Accept"/> may replace a <see cref="Chosen"/>.</summary>
+    internal bool CanWait { get; init; }
+
+    public override string ToString() => $"Accepted({Ballot}, {Slot}{(CanWait ? ", can wait" : "")})";
 }
 
 /// <summary>Acceptor to proposer. Refuses this ballot, because the acceptor has promised a higher one.</summary>

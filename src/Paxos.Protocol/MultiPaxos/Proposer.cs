@@ -125,12 +125,14 @@ internal sealed class Proposer : ILeadingRole
                 context.Clock.OnDue(m, now, effects);
                 break;
             case Submit m:
+                leadership?.Wake(from, effects);
                 On(from, m, now, effects);
                 break;
             case ConfirmRead m when own is null:
                 Refuse(from, m.Id, effects);
                 break;
             case ConfirmRead m:
+                leadership?.Wake(from, effects);
                 context.Reads.Add(from, m.Id, isVouched: m.Vouched == own.Ballot);
                 leadership?.StartReads(now, effects);
                 break;
@@ -174,6 +176,7 @@ internal sealed class Proposer : ILeadingRole
                 break;
             case Timer.Pace:
                 context.Pace.OnFired();
+                leadership?.AnnounceToIdle(effects);
                 leadership?.StartReads(now, effects);
                 leadership?.Propose(now, effects);
                 break;

@@ -29,7 +29,7 @@ public enum Timer
     /// <summary>Asks the leader again to adopt the members of the first group.</summary>
     Follow,
 
-    /// <summary>Sends commands or reads that have waited to share a message with later ones.</summary>
+    /// <summary>Sends commands, reads or the news of chosen slots that have waited to share a message with later ones.</summary>
     Pace,
 }
 

@@ -85,6 +85,19 @@ internal sealed class MemoryChosenStore : IChosenStore, IKnownValues
         _ => Presence.Absent,
     };
 
+    public bool Has(RowName row) => Find(row.Name).Chosen is { } value && RowName.DigestOf(value) == row.Digest;
+
+    public IReadOnlyList<RowName> NamesAfter(ulong position, int bytes)
+    {
+        var names = new List<RowName>();
+        foreach (var row in Contents.Rows.Skip((int)position).TakeWhile(row => bytes > 0 && row != StoreContents.Gap))
+        {
+            names.Add(RowName.Of(row));
+            bytes -= names[^1].Bytes;
+        }
+        return names;
+    }
+
     public void Append(IReadOnlyList<ChosenRow> rows, StoreState next) => Contents = Contents with
     {
         Rows = new([.. Contents.Rows, .. rows, .. Enumerable.Repeat(StoreContents.Gap, (int)(next.Head - State.Head) - rows.Count)]),

@@ -148,12 +148,18 @@ public sealed record SimulationOptions
     [JsonInclude]
     internal Paxos.Protocol.SingleDecree.PromiseBlocks? Blocks { get; init; }
 
+    private static bool IsIdleAt(Paxos.Protocol.Now now) => now.MonotonicMs / 64 % 4 > 0;
+
     // A storm file has only the public options of the log.
     [JsonInclude]
     internal int BurstPages { get => Log.BurstPages; init => Log = Log with { BurstPages = Math.Max(1, value) }; }
 
     [JsonInclude]
     internal bool HasShortReads { get => Log.HasShortReads; init => Log = Log with { HasShortReads = value }; }
+
+    /// <summary>True: most votes say that the follower can wait, even while it has calls.</summary>
+    [JsonInclude]
+    internal bool HasIdleFollowers { get => Log.CanWait is not null; init => Log = Log with { CanWait = value ? IsIdleAt : null }; }
 
     /// <summary>True: nodes come and go, and only self-healing changes the members.</summary>
     public bool Heals { get; init; }
@@ -201,6 +207,7 @@ public sealed record SimulationOptions
                 BurstPages = 4,
                 HasShortReads = new Random(~(seed * 199)).Next(4) > 0,
             },
+            HasIdleFollowers = new Random(~(seed * 211)).Next(3) == 0,
             Loss = calm ? 0 : random.NextDouble() * 0.1,
             Duplication = random.NextDouble() * 0.1,
             Straggling = random.NextDouble() * 0.1,

@@ -63,7 +63,12 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
         PreambleRules = Group.Node.OldestRules,
         BurstPages = Group.Node.BurstPages,
         HasShortReads = true,
+        CanWait = IsBuiltIn ? Audience.CanWait : null,
     };
+
+    public ReplicaAudience Audience => log.Audience;
+
+    private bool IsBuiltIn => log.Group.ToString() is var name && (PaxosSettings.IsRegisterGroup(name) || name == ServiceGroups.Leases);
 
     /// <summary>True for the group whose log has the changes of the members.</summary>
     public bool IsOfMembership => log == Group.Node.Board.Logs.Membership;

@@ -43,6 +43,8 @@ internal sealed class LearnerActor : JournaledActor, IHost
         learner = new StoreLearner(Node.Self, store, Node.Settings.DecisionPageBytes, Node.Board.Peers.HasRecentHeartbeat, Node.BurstPages)
         {
             RoundTripMs = peer => Node.Board.Hearing.RoundTripMs(peer),
+            ComparesNames = true,
+            Unstored = known.FindWaiting,
         };
         var limit = new CopyLimit(group, Log);
         var report = new StoreReport(group, learner, known, limit, Log);

@@ -90,15 +90,16 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
         }
     }
 
-    public Lookup Find(string name)
+    /// <summary>Returns the value if it waits for a commit, or null.</summary>
+    public Value? FindWaiting(string name)
     {
         lock (gate)
-        {
-            if (waiting.TryGetValue(name, out var value) && !State.Retired.Covers(name))
-                return new Lookup(value);
-        }
-        return Read(static (store, name) => store.Find(name), name);
+            return waiting.TryGetValue(name, out var value) ? value : default(Value?);
     }
+
+    public Lookup Find(string name) => FindWaiting(name) is { } value && !State.Retired.Covers(name)
+        ? new Lookup(value)
+        : Read(static (store, name) => store.Find(name), name);
 
     /// <summary>Also returns null if the store cannot be read. The caller must then ask the voters.</summary>
     public Value? TryFind(string name) => (TryAnswer(name) as Chosen)?.Value;

@@ -47,6 +47,8 @@ internal sealed class LogGroup : IDisposable
 
     public Holdings Holdings { get; } = new();
 
+    public ReplicaAudience Audience { get; } = new();
+
     public GroupState State => Board.State;
 
     /// <summary>Takes commands and reads from any thread.</summary>

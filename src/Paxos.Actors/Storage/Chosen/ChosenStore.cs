@@ -27,6 +27,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
     // Guards the reader, the holes and changes to the index. A commit does not hold it, so no lookup waits for a sync.
     private readonly Lock gate = new();
     private readonly SortedDictionary<ulong, string> holes = [];
+    private readonly NewestRows newest = new();
     private ChosenTables? reader;
     private ChosenTables? writer;
     private StoreIndex? index;
@@ -93,6 +94,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
 
         var record = writer.ReadState();
         (State, ScrubbedThrough) = (record.State, record.ScrubbedThrough);
+        newest.BeginAfter(State.Head);
         var (loaded, found) = (new StoreIndex(gate, recentBytes), (string?)null);
         try
         {
@@ -163,15 +165,19 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
 
     public Presence Compare(ChosenRow row)
     {
-        if (Index.FindRecent(row.Name) is { } header && header.Digest == ChosenTables.DigestOf(row.Value) && !IsHole(header.Position))
+        if (IsRecent(RowName.Of(row)))
             return Presence.Same;
-        return Guard(static (store, name) => store.Find(store.Tables, name), row.Name) switch
+        return FindAsLearner(row.Name) switch
         {
             { IsDamaged: true } => Presence.Hole,
             { Chosen: { } value } => value == row.Value ? Presence.Same : Presence.Different,
             _ => Presence.Absent,
         };
     }
+
+    public bool Has(RowName row) => IsRecent(row) || (FindAsLearner(row.Name).Chosen is { } value && RowName.DigestOf(value) == row.Digest);
+
+    public IReadOnlyList<RowName> NamesAfter(ulong position, int bytes) => newest.After(position, bytes);
 
     public (IReadOnlyList<ChosenRow> Rows, ulong End) ReadAfter(ulong position, int bytes)
     {
@@ -204,8 +210,11 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
         {
             Tables.Ranges.Write(State.Retired, next.Retired);
             Tables.Gaps.Add(new Gap(State.Head, next.Head));
+            newest.BeginAfter(next.Head);
         }
-        Index.Commit(Tables, [.. rows.Select((row, at) => Tables.Write(State.Head + (ulong)at + 1, row))], next, ScrubbedThrough);
+        List<RowHeader> added = [.. rows.Select((row, at) => Tables.Write(State.Head + (ulong)at + 1, row))];
+        Index.Commit(Tables, added, next, ScrubbedThrough);
+        newest.Add(added);
         AppendedBytes += rows.Sum(row => row.Bytes);
         // A lookup that has missed a new range ends before the sweep can delete its row.
         lock (gate)
@@ -348,6 +357,11 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
         }
         return present;
     }
+
+    private bool IsRecent(RowName row) =>
+        Index.FindRecent(row.Name) is { } header && header.Digest == row.Digest && !IsHole(header.Position);
+
+    private Lookup FindAsLearner(string name) => Guard(static (store, name) => store.Find(store.Tables, name), name);
 
     private bool IsRetired(StoredRow row) => row.Header is { } header && State.Retired.Covers(header.Name);
 

@@ -101,8 +101,6 @@ internal sealed class ChosenTables : IDisposable
         return tables.ReadState().State.Head;
     });
 
-    public static long DigestOf(Value value) => Hash(value.Bytes.Span, seed: 0);
-
     public static long ChecksumOf(NameBucket bucket) => Hash(bucket.Bytes.Span, seed: 0);
 
     /// <summary>Makes each later commit durable, and everything that the file has already.</summary>
@@ -339,7 +337,7 @@ internal sealed class ChosenTables : IDisposable
 
     private RowHeader Write(string sql, ulong position, string name, Value? value)
     {
-        var (bytes, digest) = (Encoding.UTF8.GetBytes(name), value is { } known ? DigestOf(known) : 0);
+        var (bytes, digest) = (Encoding.UTF8.GetBytes(name), value is { } known ? RowName.DigestOf(known) : 0);
         Command(sql, (long)position, bytes, digest, Checksum(position, bytes, digest), value?.Bytes.ToArray() ?? (object)DBNull.Value)
             .ExecuteNonQuery();
         return new RowHeader(position, name, digest);
@@ -443,7 +441,7 @@ internal sealed class ChosenTables : IDisposable
             return new StoredRow(position, Exists: true);
         }
         var header = new RowHeader(position, Encoding.UTF8.GetString(name), digest);
-        return reader.GetValue(4) is byte[] bytes && new Value(bytes) is var value && DigestOf(value) == digest
+        return reader.GetValue(4) is byte[] bytes && new Value(bytes) is var value && RowName.DigestOf(value) == digest
             ? new StoredRow(position, Exists: true, header, value)
             : new StoredRow(position, Exists: true, header);
     }

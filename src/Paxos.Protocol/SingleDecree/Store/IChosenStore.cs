@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+
 namespace Paxos.Protocol.SingleDecree;
 
 /// <summary>A decision as the store holds it.</summary>
@@ -13,6 +15,19 @@ internal readonly record struct ChosenRow(string Name, Value Value)
     public static int BytesOf(string name) => OverheadBytes + (3 * name.Length);
 
     public override string ToString() => $"{Name}: {Value}";
+}
+
+/// <summary>A decision without its value. The name says which decision it is, and the digest only exposes a conflict.</summary>
+internal readonly record struct RowName(string Name, long Digest)
+{
+    /// <inheritdoc cref="ChosenRow.Bytes"/>
+    public int Bytes => ChosenRow.BytesOf(Name);
+
+    public static RowName Of(ChosenRow row) => new(row.Name, DigestOf(row.Value));
+
+    public static long DigestOf(Value value) => unchecked((long)XxHash3.HashToUInt64(value.Bytes.Span));
+
+    public override string ToString() => Name;
 }
 
 internal enum Presence
@@ -49,6 +64,9 @@ internal interface IChosenStore
 
     Presence Compare(ChosenRow row);
 
+    /// <summary>Returns true if the store has a row with this name and digest, which is not a known hole.</summary>
+    bool Has(RowName row);
+
     /// <summary>Writes the values of holes durably. Each row keeps its position.</summary>
     void Fill(IReadOnlyList<ChosenRow> rows);
 
@@ -59,6 +77,9 @@ internal interface IChosenStore
     /// <summary>Returns the rows after a position, up to the one with which they reach the size. They end before a hole.</summary>
     /// <returns>The rows that are not retired, and the last position that was read.</returns>
     (IReadOnlyList<ChosenRow> Rows, ulong End) ReadAfter(ulong position, int bytes);
+
+    /// <summary>Returns the names at the next positions, until they reach the size. None if they are not in memory.</summary>
+    IReadOnlyList<RowName> NamesAfter(ulong position, int bytes);
 }
 
 /// <summary>What the acceptor may ask about the values that its node has learned. A lookup that fails throws.</summary>

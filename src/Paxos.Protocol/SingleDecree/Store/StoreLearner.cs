@@ -25,6 +25,15 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     // The rows after this position were asked for before the rows up to it had arrived.
     private Cursor? askedAhead;
 
+    // The last page of names began with a row that this store lacks, and the copy has not caught up since.
+    private bool lacksRows;
+
+    /// <summary>True: a heartbeat makes the learner ask for names, and only a missing row makes it ask for values.</summary>
+    public bool ComparesNames { private get; init; }
+
+    /// <summary>Returns a chosen value that waits for <see cref="Learn"/>, or null. It affects only the speed.</summary>
+    public Func<string, Value?> Unstored { private get; init; } = _ => null;
+
     /// <summary>Returns the <see cref="RoundTrip.Ms"/> to a node. It affects only the speed.</summary>
     public Func<NodeId, ulong> RoundTripMs { private get; init; } = _ => 0;
 
@@ -99,7 +108,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
             bursts.OnTimeout();
         }
         if (cursor < head)
-            Fetch(voter, effects);
+            Fetch(voter, effects, wantsNames: ComparesNames && !lacksRows);
     }
 
     /// <summary>Reports the page as taken when the store has the rows that its source had. Call it again to repeat the request.</summary>
@@ -144,6 +153,12 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
         var morePages = Math.Clamp(request.MorePages, 0, burstPages - 1);
         for (var after = request.After; !part.HasMore && after < store.State.Head && pages.Count <= morePages;)
         {
+            if (request.WantsNames && store.NamesAfter(after, pageBytes) is [_, ..] names)
+            {
+                pages.Add(empty with { After = after, Names = new([.. names]) });
+                after = pages[^1].End;
+                continue;
+            }
             var (rows, end) = store.ReadAfter(after, pageBytes);
             if (end == after)
                 break;
@@ -168,7 +183,17 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
         TakeRanges(page, effects);
         if (page.HasMoreRanges)
             return;
-        var absent = FillHoles(page.Items);
+        IReadOnlyList<ChosenRow>? items = page.Items;
+        if (page.Names.Count > 0)
+            (page, items) = KnownPart(page);
+        if (items is null)
+        {
+            lacksRows = true;
+            Fetch(page.Source, effects);
+            return;
+        }
+        var absent = FillHoles(items);
+        lacksRows &= page.Names.Count > 0 || (absent.Count > 0 && page.End < page.State.Head);
         var reached = new Cursor(page.Source, page.End);
         var before = store.State;
         store.Append(absent, Infer(before.AddCopies(absent.Count, reached).Advance(reached), page.Source, page.State));
@@ -184,6 +209,25 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
             Continue(next, page, now, effects);
     }
 
+    // Returns the page up to the first row that this node lacks, and the rows in it that are not stored yet. Null: it lacks the first row.
+    private (Rows Page, List<ChosenRow>? Unstored) KnownPart(Rows page)
+    {
+        var (unstored, known) = (new List<ChosenRow>(), 0);
+        foreach (var name in page.Names.AsSpan())
+        {
+            if (Unstored(name.Name) is { } value && RowName.DigestOf(value) == name.Digest)
+                unstored.Add(new ChosenRow(name.Name, value));
+            else if (!store.State.Retired.Covers(name.Name) && !store.Has(name))
+                break;
+            known++;
+        }
+        if (known == page.Names.Count)
+            return (page, unstored);
+        // The later pages of the burst do not continue at the cursor.
+        askedAhead = null;
+        return (page with { Names = new([.. page.Names.Take(known)]), Burst = default }, known > 0 ? unstored : null);
+    }
+
     // Asks the source for its next rows, unless they are on their way.
     private void Continue(Member source, Rows page, Now now, Effects effects)
     {
@@ -196,7 +240,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
             else if (after < end.Position || askedAhead == end)
                 return;
         }
-        effects.SendNow(source.Id, new FetchRows(after) { MorePages = bursts.Ask(now) - 1, RangesAfter = RangeCursorOf(source) });
+        Fetch(source, after, bursts.Ask(now) - 1, wantsNames: page.Names.Count > 0 && !lacksRows, effects);
     }
 
     // All stores have about the same rows. These two rules save a new member from reading each store, and the others from reading its own.
@@ -218,8 +262,11 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
 
     private bool IsBehind(Member source) => announced.TryGetValue(source.Id, out var last) && store.State.CursorOf(last.Source) < last.Head;
 
-    private void Fetch(Member source, Effects effects) =>
-        effects.SendNow(source.Id, new FetchRows(store.State.CursorOf(source)) { RangesAfter = RangeCursorOf(source) });
+    private void Fetch(Member source, Effects effects, bool wantsNames = false) =>
+        Fetch(source, store.State.CursorOf(source), morePages: 0, wantsNames, effects);
+
+    private void Fetch(Member source, ulong after, int morePages, bool wantsNames, Effects effects) => effects.SendNow(
+        source.Id, new FetchRows(after) { MorePages = morePages, RangesAfter = RangeCursorOf(source), WantsNames = wantsNames });
 
     private void ReportTaken(Effects effects)
     {

@@ -11,7 +11,10 @@ internal sealed record FetchRows(ulong After) : EpochMessage
     /// <summary>The sender has the store's ranges up to this position, and up to <see cref="After"/>.</summary>
     public ulong RangesAfter { get; init; }
 
-    public override string ToString() => $"FetchRows(after {After})";
+    /// <summary>True if the sender probably has the rows, so that <see cref="Rows.Names"/> may answer.</summary>
+    public bool WantsNames { get; init; }
+
+    public override string ToString() => $"FetchRows(after {After}{(WantsNames ? ", names" : "")})";
 }
 
 /// <summary>Answers a <see cref="FetchRows"/> with consecutive rows. A durable mark covers all of <paramref name="State"/>.</summary>
@@ -21,8 +24,11 @@ internal sealed record Rows(Member Source, ulong After, EquatableArray<ChosenRow
     /// <summary>The number of positions in the page that have no item, because of the ranges in the state.</summary>
     public ulong Skipped { get; init; }
 
+    /// <summary>The names of consecutive rows. A page with names has no items, and skips no position.</summary>
+    public EquatableArray<RowName> Names { get; init; }
+
     /// <summary>The last position of the page.</summary>
-    public ulong End => After + (ulong)Items.Count + Skipped;
+    public ulong End => After + (ulong)Items.Count + Skipped + (ulong)Names.Count;
 
     /// <summary>The receiver must have the ranges up to this position already.</summary>
     public ulong RangesAfter { get; init; }
@@ -35,7 +41,7 @@ internal sealed record Rows(Member Source, ulong After, EquatableArray<ChosenRow
 
     public Burst Burst { get; init; }
 
-    public override string ToString() => $"Rows(after {After} of {State.Head}, {Items})";
+    public override string ToString() => $"Rows(after {After} of {State.Head}, {(Names.Count > 0 ? $"names {Names}" : Items)})";
 }
 
 /// <summary>The learner's mark: the store has all rows up to this position. A store that ends earlier has lost rows.</summary>

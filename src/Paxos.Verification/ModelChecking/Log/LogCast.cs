@@ -21,6 +21,7 @@ internal sealed class LogCast
         Storing = Protocol.ReceiverOf(new Trim(0), isOwn: true, votes: true)!.Value;
         Log = new LogOptions { Window = options.Window, PageBytes = options.Pages > 0 || Check.NeedsPages ? 1 : 1 << 20, BatchCommands = 1, RetainSlots = 0 };
         Log = Log with { HasShortReads = options.Reads > 1, PreambleRules = options.HasFirstRules ? LogRules.Oldest : 0 };
+        Log = Log with { CanWait = options.HasIdleFollowers ? static _ => true : null };
         Nodes = [.. (options.Reconfigurations > 0 ? "abcd" : "abc").Select(name => new NodeId($"{name}"))];
         Genesis = Of(1, [0, 1, 2]);
         if (options.Reconfigurations > 0)

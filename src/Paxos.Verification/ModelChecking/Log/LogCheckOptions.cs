@@ -53,6 +53,9 @@ public sealed record LogCheckOptions
     /// </summary>
     internal int Reads { get; init; }
 
+    /// <summary>True: each follower votes with "can wait", so the leader holds its Chosen back.</summary>
+    internal bool HasIdleFollowers { get; init; }
+
     /// <summary>The check gives up after this many states.</summary>
     public int MaxStates { get; init; } = 10_000_000;
 

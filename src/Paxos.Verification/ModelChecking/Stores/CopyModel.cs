@@ -17,6 +17,7 @@ internal sealed class CopyModel
 
     private readonly Configuration next;
     private readonly bool relays;
+    private readonly bool comparesNames;
     private readonly PromiseBlocks? blocks;
     private readonly Interner<StoreNode> nodes = new();
     private readonly Interner<StoreLetter> letters = new();
@@ -25,7 +26,7 @@ internal sealed class CopyModel
 
     public CopyModel(StoreCheckOptions options)
     {
-        (relays, blocks) = (options.Relays > 0, options.Blocks());
+        (relays, comparesNames, blocks) = (options.Relays > 0, options.Names > 0, options.Blocks());
         Members = options.Nodes == 2 ? [A, B] : [A, B, D];
         next = new Configuration(2, [C, .. Members.Skip(1)], []) { HasStore = true };
     }
@@ -49,7 +50,8 @@ internal sealed class CopyModel
 
     public int Begin(int place)
     {
-        var node = Do(nodes.Id(new StoreNode(Members[place], blocks)), Letter(place, place, StoreAction.RestartWithoutRows)).After;
+        var empty = new StoreNode(Members[place], blocks) { ComparesNames = comparesNames };
+        var node = Do(nodes.Id(empty), Letter(place, place, StoreAction.RestartWithoutRows)).After;
         var (ballot, value) = Members[place] == A ? Decided : Outdated;
         foreach (var row in Members[place] == D ? [] : Decisions)
             node = Do(node, Letter(place, place, new ForName(row.Name, new Accept(ballot, value)))).After;

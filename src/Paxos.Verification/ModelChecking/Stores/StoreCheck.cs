@@ -27,6 +27,9 @@ internal sealed record StoreCheckOptions
     /// <summary>How often a learner gets a chosen value directly, and not from another store. One node has no such limit.</summary>
     public int Learns { get; init; }
 
+    /// <summary>1: as on a node, a heartbeat makes a learner ask for names first.</summary>
+    public int Names { get; init; }
+
     /// <summary>How often a marked row loses its value. Only a chosen value that arrives later can fill the hole.</summary>
     public int Rots { get; init; }
 

@@ -6,6 +6,9 @@ namespace Paxos.TestKit.Checking.Stores;
 /// <summary>The state of a node with an acceptor, a learner and <see cref="Protocol.SingleDecree.Epochs"/>.</summary>
 internal sealed record StoreNode(Member Self, PromiseBlocks? Blocks = null)
 {
+    /// <inheritdoc cref="StoreLearner.ComparesNames"/>
+    public bool ComparesNames { get; init; }
+
     /// <summary>The acceptor in canonical form. Null: it is empty.</summary>
     public Value? Instances { get; init; }
 

@@ -162,7 +162,8 @@ internal sealed class StoreTurn
 
     private void AsLearner(Action<StoreLearner, Effects> act)
     {
-        var (learner, effects) = (new StoreLearner(Node.Self, store, pageBytes: 1, _ => true), new Effects());
+        var learner = new StoreLearner(Node.Self, store, pageBytes: 1, _ => true) { ComparesNames = Node.ComparesNames };
+        var effects = new Effects();
         learner.Recover(new StoreMarked(LastMark));
         learner.RangeCursors = Node.RangeCursors;
         foreach (var page in Node.Awaited)

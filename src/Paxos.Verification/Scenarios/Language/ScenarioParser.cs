@@ -154,13 +154,14 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
                 "first-rules" => setup with { Options = setup.Options with { PreambleRules = IsOn(word) ? LogRules.Oldest : 0 } },
                 "distant" => setup with { IsDistant = IsOn(word) },
                 "short-reads" => setup with { Options = setup.Options with { HasShortReads = IsOn(word) } },
+                "idle-followers" => setup with { Options = setup.Options with { CanWait = IsOn(word) ? static _ => true : null } },
                 "sessions" => setup with { HasSessions = IsOn(word) },
                 "pre-vote" when spoken.WithoutPreVotes is not null => setup with { HasPreVotes = IsOn(word) },
                 "pre-vote" => throw Problem("only Raft has pre-votes: protocol=raft"),
                 _ => throw Problem(
                     $"'{parts[0]}' is no setting. The settings: protocol, window (slots), page (bytes), snapshot (every so many slots), "
                     + "retain (slots), chunk (bytes), sessions (on or off), pre-vote (on or off), first-rules (on or off), "
-                    + "distant (on or off), short-reads (on or off)"),
+                    + "distant (on or off), short-reads (on or off), idle-followers (on or off)"),
             };
         }
         return setup;

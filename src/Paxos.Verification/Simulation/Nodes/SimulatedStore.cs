@@ -52,6 +52,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
             learner = new StoreLearner(node.Self, store, PageBytes, other => node.Connectivity.Hears(other), world.Options.Log.BurstPages)
             {
                 RoundTripMs = _ => world.Options.RoundTripMs,
+                ComparesNames = true,
             };
             repair = new HoleRepair(store);
             role.Start(new OfStoreLearner(learner, store, world), learner.Start);

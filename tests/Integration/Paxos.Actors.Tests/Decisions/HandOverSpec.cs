@@ -51,6 +51,29 @@ public sealed class HandOverSpec
     });
 
     [Fact]
+    public Task Replication_sends_values_only_to_a_node_that_lacks_them() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.log.page-bytes = 500");
+        var names = cluster.Network.Watch(envelope => envelope.Message is Rows { Names.Count: > 0 });
+        var values = cluster.Network.Watch(envelope => envelope.Message is Rows { Items.Count: > 0 });
+        await cluster.DecideManyAsync(30, "heard");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal((true, 0), (names.Fired >= 6, values.Fired));
+
+        var lost = cluster.Network.Lose<Chosen>(to: "c");
+        await cluster.DecideManyAsync(30, "missed");
+        await lost.FiredAsync(30);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal((60UL, true), (cluster["c"].DecisionBoard.Known!.Marked, values.Fired > 0));
+
+        lost.Stop();
+        var repairs = values.Fired;
+        await cluster.DecideManyAsync(30, "heard-again");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal((90UL, repairs), (cluster["c"].DecisionBoard.Known!.Marked, values.Fired));
+    });
+
+    [Fact]
     public Task Instances_that_no_proposer_finishes_are_closed() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.operation-timeout = 1s\npaxos.decisions.idle-after = 4s");

@@ -20,7 +20,7 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
         var defaults = PaxosExtension.DefaultConfig();
         supervisor = CreateTestProbe();
         var settings = new LogSection(defaults.GetConfig("paxos.log"), defaults.GetConfig("paxos.election"));
-        watches = supervisor.ChildActorOf(WatchesActor.Props(settings, new HistoryLimits(Revisions: 10_000, Bytes: long.MaxValue)));
+        watches = supervisor.ChildActorOf(WatchesActor.Props(settings, new HistoryLimits(Revisions: 10_000, Bytes: long.MaxValue), new()));
     }
 
     [Fact]

@@ -106,7 +106,7 @@ public sealed class ChosenStoreTests : IDisposable
             SqliteFiles.Ask(tables.Connection, $"""
                 DROP TABLE names;
                 DROP INDEX bucket_checksums;
-                UPDATE state SET checksum = {ChosenTables.DigestOf(new Value(writer.Written.ToArray()))},
+                UPDATE state SET checksum = {RowName.DigestOf(new Value(writer.Written.ToArray()))},
                     content = x'{Convert.ToHexString(writer.Written)}';
                 {(isStale ? $"REPLACE INTO buckets VALUES ({old})" : "")}
                 """);

@@ -24,6 +24,8 @@ public sealed class EpochFormatTests
         new FetchRows(5),
         new FetchRows(1) { RangesAfter = 7 },
         new FetchRows(5) { MorePages = 3 },
+        new FetchRows(5) { WantsNames = true },
+        new Rows(Two.Voters[0], 5, default, StoreState.Empty) { Names = new([new("x", -1), new("y/ü", 7)]) },
         new Rows(Two.Voters[0], 5, new([new("x", Blue)]), StoreState.Empty) { Burst = new Burst(9, IsFirst: true) },
         new Rows(Two.Voters[0], 5, new([new("x", Blue), new("y/ü", Blue)]), StoreState.Empty.AddCopies(7, new(Two.Voters[0], 9))),
     ];

@@ -40,6 +40,7 @@ public sealed class LogFormatTests
         new Accept(Ballot, 9, Put, 4, 8),
         new Accept(Ballot, 9, Entry.Of(Three), 0, 0),
         new Accepted(Ballot, 9),
+        new Accepted(Ballot, 9) { CanWait = true },
         new Nack(Ballot, new Ballot(8, new NodeId("c"))),
         new Chosen(Ballot, 3, 9, WantsLearned: true),
         new Chosen(Ballot, 3, 9, WantsLearned: true, IsToVote: true),

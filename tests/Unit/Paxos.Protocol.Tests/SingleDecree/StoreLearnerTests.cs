@@ -127,6 +127,49 @@ public sealed class StoreLearnerTests
         Assert.Contains("at once FetchRows(after 1) to b", Take(B, 0, theirs, Y));
     }
 
+    [Theory]
+    [InlineData("stored", 2, null)]
+    [InlineData("unstored", 2, null)]
+    [InlineData("retired", 2, null)]
+    [InlineData("absent", 1, "FetchRows(after 1, names)")]
+    [InlineData("a hole", 1, "FetchRows(after 1, names)")]
+    [InlineData("different", 1, "FetchRows(after 1, names)")]
+    public void Names_move_the_cursor_only_past_rows_that_the_store_has(string second, ulong cursor, string? request)
+    {
+        var comparing = new StoreLearner(Self, store, pageBytes: 1, _ => true)
+        {
+            ComparesNames = true,
+            Unstored = name => second is "unstored" && name == Y.Name ? Y.Value : default(Value?),
+        };
+        Learn(X);
+        if (second is "stored" or "a hole" or "different")
+            Learn(second is "different" ? Y with { Value = X.Value } : Y);
+        if (second is "a hole")
+            store.Contents = store.Contents.Rot(Y.Name);
+        if (second is "retired")
+            learner.Retire(RetiredRanges.Of(new RetiredRange(Y.Name, Below: null)), new Effects());
+        Assert.Equal("FetchRows(after 0, names)", Request(effects => comparing.Hear(A, 2, effects)));
+
+        Assert.Equal(request, TakeNames(0, X, Y));
+
+        Assert.Equal(cursor, store.State.CursorOf(A));
+        Assert.True(request is not null || store.Contents.Has(Y.Name));
+        if (request is null)
+            return;
+        Assert.Equal("FetchRows(after 1)", TakeNames(1, Y));
+        Assert.Equal("FetchRows(after 1)", Request(effects => comparing.Hear(A, 2, effects)));
+
+        string? TakeNames(ulong after, params ChosenRow[] rows) => Request(effects =>
+            comparing.On(A.Id, new Rows(A, after, default, TwoRows) { Names = new([.. rows.Select(RowName.Of)]) }, effects));
+
+        static string? Request(Action<Effects> act)
+        {
+            var effects = new Effects();
+            act(effects);
+            return effects.OfType<Effect.Send>().SingleOrDefault()?.Message.ToString();
+        }
+    }
+
     private void Learn(params ChosenRow[] rows) => learner.Learn(rows, new Effects());
 
     private string[] Hear(Member voter, ulong head) => Three.Effects(effects => learner.Hear(voter, head, effects));

@@ -55,6 +55,14 @@ public sealed class LogCheckTests(ITestOutputHelper output)
             new LogCheckOptions { Protocol = protocol, Slots = 3, Crashes = 0, HasFirstRules = true }, states, depth);
 
     [Theory]
+    [InlineData(1, 1, 9_405, 16)]
+    [InlineData(2, 0, 126_500, 23)]
+    [Trait("Tier", "nightly")]
+    public void Every_invariant_holds_while_the_leader_holds_Chosen_back(int proposers, int commands, int states, int depth) =>
+        Every_invariant_holds_in_every_state_of_the_log(
+            new LogCheckOptions { Proposers = proposers, Commands = commands, Crashes = commands, HasIdleFollowers = true }, states, depth);
+
+    [Theory]
     [InlineData("paxos", 2, 0, 0, 99_336, 23)]
     [InlineData("raft", 2, 1, 0, 257_770, 27)]
     [Trait("Tier", "ci")]

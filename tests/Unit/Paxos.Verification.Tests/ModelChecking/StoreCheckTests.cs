@@ -48,6 +48,17 @@ public sealed class StoreCheckTests(ITestOutputHelper output)
     public void No_cursor_passes_a_hole() =>
         Check(new() { Nodes = 3, Changes = 0, Learns = 3, Heartbeats = 2, Rots = 1 }, 220_687, 19);
 
+    [Theory]
+    [InlineData(0, 0, 1, 85_901, 21)]
+    [InlineData(1, 0, 0, 27_449, 22)]
+    [InlineData(0, 1, 0, 141_417, 25)]
+    [Trait("Tier", "nightly")]
+    public void No_page_of_names_moves_a_cursor_past_a_missing_row(int rots, int retires, int delays, int states, int depth) =>
+        Check(
+            new() { Nodes = 2, Changes = 0, Names = 1, Learns = 3, Heartbeats = 2, Rots = rots, Retires = retires, Delays = delays },
+            states,
+            depth);
+
     [Fact]
     [Trait("Tier", "ci")]
     public void No_retired_name_looks_undecided() => Check(new() { Crashes = 1, Sweeps = 1, Retires = 1 }, 116_257, 17);

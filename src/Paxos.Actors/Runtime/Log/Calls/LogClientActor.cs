@@ -84,6 +84,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
                 watch.Watcher.End(refused);
                 break;
             case Watch:
+                WakeReplica();
                 open!.Supervisor.Tell(message);
                 break;
             // Calls that are already in the mailbox come before Flush, so they share one message to the leader.
@@ -236,6 +237,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         else if (read.IsLocal)
         {
             open!.Supervisor.Tell(new LocalQuery(read.Question, 0));
+            WakeReplica();
         }
         else if (HasTooManyCalls)
         {
@@ -249,8 +251,16 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         }
     }
 
+    // The leader hears nothing of a watch or a local read. A linearizable read makes it send the Chosen that it may be holding back.
+    private void WakeReplica()
+    {
+        if (group.Audience.OnCall(now))
+            OnRead(new LogRead(new Question<bool>(static _ => true), IsLocal: false));
+    }
+
     private ulong Begin()
     {
+        group.Audience.OnCall(now);
         // Most groups are idle, so the timer runs only while a call waits.
         if (deadlines.Count == 0)
             Timers.StartPeriodicTimer(Sweep.Instance, Sweep.Instance, SweepInterval);

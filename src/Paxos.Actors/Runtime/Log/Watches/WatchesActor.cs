@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Protocol.Log;
 using Paxos.Remoting;
 
@@ -33,6 +34,7 @@ internal sealed class WatchesActor : UntypedActor, IWithTimers
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(200);
 
     private readonly LogSection settings;
+    private readonly ReplicaAudience audience;
     private readonly WatchHistory history;
     private readonly HistorySearch search;
     private readonly WatchPins pins;
@@ -45,9 +47,10 @@ internal sealed class WatchesActor : UntypedActor, IWithTimers
     private ulong through;
 
     /// <param name="memory">Limits the bytes that wait for all watchers of the node. Null: there is no such limit.</param>
-    public WatchesActor(LogSection settings, HistoryLimits limits, SharedBuffer? memory)
+    public WatchesActor(LogSection settings, HistoryLimits limits, ReplicaAudience audience, SharedBuffer? memory)
     {
         this.settings = settings;
+        this.audience = audience;
         history = new WatchHistory(limits);
         search = new HistorySearch(history);
         pins = new WatchPins(memory);
@@ -104,6 +107,7 @@ internal sealed class WatchesActor : UntypedActor, IWithTimers
                     watcher.Progress(through);
                 break;
         }
+        audience.HasWatchers = watchers.Count + waiting.Count > 0;
     }
 
     private void OnBegin(WatchesBegin begin)
@@ -194,6 +198,6 @@ internal sealed class WatchesActor : UntypedActor, IWithTimers
 
     private sealed record Unwatch(Watcher Watcher) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    public static Props Props(LogSection settings, HistoryLimits limits, SharedBuffer? memory = null) =>
-        LocalProps.Create(() => new WatchesActor(settings, limits, memory));
+    public static Props Props(LogSection settings, HistoryLimits limits, ReplicaAudience audience, SharedBuffer? memory = null) =>
+        LocalProps.Create(() => new WatchesActor(settings, limits, audience, memory));
 }
