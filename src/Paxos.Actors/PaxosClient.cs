@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Clients;
@@ -22,6 +23,9 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 {
     private readonly PaxosSetup setup;
     private readonly RemoteMachine leases;
+
+    // By name, so that all sessions of a machine have one keeper.
+    private readonly ConcurrentDictionary<string, RemoteMachine> machines = new(StringComparer.Ordinal);
     private readonly RemoteWaits waits;
     private readonly ValueWarnings warnings;
 
@@ -86,7 +90,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
     public IStateMachineClient<TCommand, TResult> StateMachine<TCommand, TResult>(string name)
     {
         MachineSetup.CheckName(name);
-        var machine = new RemoteMachine(Calls, name);
+        var machine = machines.GetOrAdd(name, static (name, calls) => new RemoteMachine(calls, name), Calls);
         if (setup.Machines.FirstOrDefault(each => each.Name == name) is not { } known)
         {
             var (commands, results) = (Codecs.For<TCommand>(), Codecs.For<TResult>());

@@ -214,6 +214,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         retries.RepeatStranded(Monotonic);
         if (Home != member)
             return;
+        cluster.Rules = pong.Standing.Rules;
         members.OnListed(pong.Standing.Members, address);
         if (named == before)
             return;

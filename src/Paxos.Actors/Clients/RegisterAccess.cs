@@ -17,7 +17,7 @@ internal static class RegisterAccess
     {
         if (user is null)
             return command;
-        var usesSession = command.Session != 0;
+        var usesSession = command.Session != 0 || command is RegisterCommand.OfSession;
         switch (command)
         {
             // Both branches are checked, so that the permission does not depend on the data.

@@ -30,6 +30,8 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
         var only = node.Settings.KeyLayout.GroupOf(command);
         if (command is RegisterCommand.Put { KeepsLifetime: true } && !GroupCalls.CanKeep(registers[only ?? 0]))
             throw new NotAppliedException(NotAppliedReason.NoQuorum, "This member has not reached log rules 13 yet. Try again.");
+        if (command is RegisterCommand.RenewSessions)
+            DemandJointRenewals(registers);
         // Once a transaction is applied, its reply cannot be refused.
         if (box.IsFull && command is RegisterCommand.Transaction transaction && transaction.Steps.Any(step => step is RegisterCommand.Get))
             throw box.Refuse();
@@ -66,6 +68,13 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
             gathered.Add(holder, new LogRead(new QueryCall(call.Id, box, Answering(holder, get)), call.IsLocal));
         else
             _ = box.AnswerAsync(call.Id, () => RangeAsync((RegisterQuery.Range)decoded, call.IsLocal));
+    }
+
+    /// <summary>Refuses a renewal of several sessions as release 0.4.0 does, unless all groups take it.</summary>
+    public static void DemandJointRenewals(IEnumerable<LogGroup> groups)
+    {
+        if (groups.Any(group => group.Board.Rules < LogRules.JointRenewals))
+            throw new FormatException("This member has not reached log rules 13 yet. Renew each session alone.");
     }
 
     private LogGroup GroupOf(string key) => InstanceName.Problem(key) is { } problem

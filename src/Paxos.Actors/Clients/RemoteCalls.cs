@@ -17,6 +17,8 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 
     public bool CanKeepLifetimes => canKeepLifetimes;
 
+    public bool CanRenewTogether => client.Rules >= LogRules.JointRenewals;
+
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) };
@@ -24,7 +26,7 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
             return KeepingAsync(client.ApplyAsync(call, idempotencyKey, options.Generation, ct));
         // These commands are safe to retry at another member.
         return command.IsUrgent
-            ? client.SendAsync(call, isLimited: false, isRenewal: command is RegisterCommand.RenewSession, ct)
+            ? client.SendAsync(call, isLimited: false, command.IsRenewal, ct)
             : client.ApplyAsync(call, idempotencyKey, options.Generation, ct);
     }
 
@@ -89,10 +91,14 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
 
     public SessionContext Sessions => client.Sessions;
 
+    public SessionKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new SessionKeeper(this));
+
+    public bool CanRenewTogether => client.Rules >= LogRules.JointRenewals;
+
     public Task<Value> SendAsync(Command command, CancellationToken ct) => client.SendAsync(
         new Proto.Call { SessionCommand = ToProto(command.Encode()) },
         isLimited: command is Command.Apply,
-        isRenewal: command is Command.KeepAlive,
+        isRenewal: command is Command.KeepAlive or Command.KeepAllAlive,
         ct);
 
     private Proto.Call CallFor(Proto.WatchNext next) => new() { MachineWatch = new Proto.MachineWatch { Machine = name, Next = next } };

@@ -52,7 +52,7 @@ public sealed record Campaign(string Name, string Value, IActorRef Holder, objec
 /// Writes a register that ends with its holder, and writes it again if its session ends or it is deleted. It excludes no other writer.
 /// </summary>
 /// <param name="Name">The key.</param>
-/// <param name="Value">If the holder asks again with another value, the gateway writes that value in the background.</param>
+/// <param name="Value">If the holder asks again with another value, the gateway writes the newest value in the background.</param>
 public sealed record PutEphemeral<T>(string Name, T Value, IActorRef Holder, object? Request = null) : HoldRequest(Name, Holder, Request)
 {
     /// <inheritdoc cref="Get{T}.Codec"/>

@@ -12,7 +12,11 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
     private static readonly TimeSpan WriteAgainAfter = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource lost = CancellationTokenSource.CreateLinkedTokenSource(session.Ended);
-    private Task lastChange = Task.CompletedTask;
+    private readonly Lock gate = new();
+
+    // The newest value that has not been sent.
+    private Func<byte[]>? waiting;
+    private bool isWriting;
 
     public ulong Token => 0;
 
@@ -25,7 +29,7 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
         var created = new EphemeralKey(store, await store.OpenSessionAsync(timeout, ct).ConfigureAwait(false), key, value);
         try
         {
-            await created.WriteAsync(ct).ConfigureAwait(false);
+            await created.WriteAsync(value, ct).ConfigureAwait(false);
         }
         catch
         {
@@ -36,8 +40,18 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
         return created;
     }
 
-    /// <summary>Writes another value after the earlier changes. Only the gateway's actor calls it.</summary>
-    public void Change(Func<byte[]> encode) => lastChange = ChangeAsync(lastChange, encode);
+    /// <summary>Writes another value after the write in flight, instead of any value that still waits.</summary>
+    public void Change(Func<byte[]> encode)
+    {
+        lock (gate)
+        {
+            waiting = encode;
+            if (isWriting)
+                return;
+            isWriting = true;
+        }
+        _ = WriteChangesAsync();
+    }
 
     public ValueTask DisposeAsync()
     {
@@ -45,16 +59,22 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
         return session.DisposeAsync();
     }
 
-    private Task<Written> WriteAsync(CancellationToken ct) => store.PutAsync(key, value, new() { Session = session.Id }, ct);
+    private Task<Written> WriteAsync(byte[] next, CancellationToken ct) => store.PutAsync(key, next, new() { Session = session.Id }, ct);
 
-    private async Task ChangeAsync(Task earlier, Func<byte[]> encode)
+    // Only one write is in flight, so that no value overtakes a newer one.
+    private async Task WriteChangesAsync()
     {
-        await earlier.ConfigureAwait(false);
         try
         {
-            (var before, value) = (value, encode());
-            if (!before.AsSpan().SequenceEqual(value))
-                await WriteChangeAsync().ConfigureAwait(false);
+            while (TakeWaiting() is { } encode)
+            {
+                var next = encode();
+                if (next.AsSpan().SequenceEqual(value) || await TryWriteAsync(next).ConfigureAwait(false))
+                    continue;
+                lock (gate)
+                    waiting ??= encode;
+                await Task.Delay(WriteAgainAfter, IHasContext.PlatformOf(store).Time, Lost).ConfigureAwait(false);
+            }
         }
         // The write may still arrive after a later one, so its session must end. The next session reports a value that is invalid.
         catch (Exception)
@@ -63,20 +83,28 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
         }
     }
 
-    // A write that is refused as overloaded cannot arrive later, so the key may stay.
-    private async Task WriteChangeAsync()
+    private Func<byte[]>? TakeWaiting()
     {
-        while (true)
+        lock (gate)
         {
-            try
-            {
-                await WriteAsync(Lost).ConfigureAwait(false);
-                return;
-            }
-            catch (NotAppliedException e) when (e.Reason == NotAppliedReason.Overloaded)
-            {
-                await Task.Delay(WriteAgainAfter, IHasContext.PlatformOf(store).Time, Lost).ConfigureAwait(false);
-            }
+            (var taken, waiting) = (waiting, null);
+            isWriting = taken is not null;
+            return taken;
+        }
+    }
+
+    // A write that is refused as overloaded cannot arrive later, so the key may stay.
+    private async Task<bool> TryWriteAsync(byte[] next)
+    {
+        try
+        {
+            await WriteAsync(next, Lost).ConfigureAwait(false);
+            value = next;
+            return true;
+        }
+        catch (NotAppliedException e) when (e.Reason == NotAppliedReason.Overloaded)
+        {
+            return false;
         }
     }
 

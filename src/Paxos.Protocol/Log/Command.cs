@@ -26,6 +26,10 @@ internal abstract record Command
     /// <param name="Nonce">Unique within the session, see <see cref="Keyed"/>.</param>
     public sealed record KeepAlive(ulong Session, UInt128 Nonce = default) : Command;
 
+    /// <summary>Renews several sessions, with a <see cref="RenewalResult"/>. It needs <see cref="LogRules.JointRenewals"/>.</summary>
+    /// <param name="Nonce">Unique to the client's call.</param>
+    public sealed record KeepAllAlive(EquatableArray<ulong> Sessions, UInt128 Nonce) : Command;
+
     public sealed record Close(ulong Session) : Command;
 
     /// <summary>A command for the state machine, in a session.</summary>
@@ -107,6 +111,11 @@ internal abstract record Command
                 writer.Number(m.Session);
                 WriteOptional(writer, m.Nonce);
                 break;
+            case KeepAllAlive m:
+                writer.Number(13);
+                RenewalResult.WriteSessions(writer, m.Sessions);
+                WriteOptional(writer, m.Nonce);
+                break;
             case Close m:
                 writer.Number(2);
                 writer.Number(m.Session);
@@ -185,6 +194,7 @@ internal abstract record Command
                 9 => new Revoke(reader.Number(), ReadOptional(ref reader)),
                 10 => new UseSettings(ReplicatedSettings.Read(ref reader)),
                 11 => new UseVersion((int)Math.Min(reader.Number(), int.MaxValue)),
+                13 => new KeepAllAlive(RenewalResult.ReadSessions(ref reader), ReadOptional(ref reader)),
                 _ => null,
             };
         }
@@ -198,6 +208,7 @@ internal abstract record Command
     {
         Open => "open session",
         KeepAlive m => $"keep {m.Session} alive",
+        KeepAllAlive m => $"keep {m.Sessions} alive",
         Close m => $"close {m.Session}",
         Apply m => $"{m.Session}/{m.Sequence} {m.Payload}",
         Keyed m => $"{m.Key} {m.Payload}",

@@ -26,6 +26,9 @@ internal static class LogRules
     /// <summary>From this number on, keys outlive their results. Commands mark transient keys, and batches name the capacity.</summary>
     public const ulong LastingKeys = 13;
 
+    /// <summary>From this number on, one command may renew several sessions.</summary>
+    public const ulong JointRenewals = 13;
+
     /// <summary>The highest number that this release supports.</summary>
     public const ulong Newest = 13;
 }

@@ -25,6 +25,7 @@ internal sealed class KeySessions
 
     private readonly Dictionary<ulong, KeySession> sessions = [];
     private readonly SortedSet<(ulong DueMs, ulong Id)> byDue = [];
+    private readonly SortedSet<ulong> ids = [];
 
     // Includes the registers of a deleted prefix until they are swept. That differs between replicas, so no result may depend on it.
     private readonly Dictionary<ulong, HashSet<StoredRegister>> owned = [];
@@ -40,13 +41,22 @@ internal sealed class KeySessions
 
     public KeySession? Find(ulong id) => sessions.GetValueOrDefault(id);
 
+    /// <summary>Returns the sessions with higher ids, in the order of their ids.</summary>
+    public IEnumerable<KeySession> After(ulong id) =>
+        id == ulong.MaxValue ? [] : ids.GetViewBetween(id + 1, ulong.MaxValue).Select(next => sessions[next]);
+
     /// <summary>Adds or replaces a session.</summary>
     public void Set(KeySession session)
     {
         if (Find(session.Id) is { } old)
+        {
             byDue.Remove((old.DueMs, old.Id));
+        }
         else
+        {
             owned.Add(session.Id, []);
+            ids.Add(session.Id);
+        }
         sessions[session.Id] = session;
         byDue.Add((session.DueMs, session.Id));
     }
@@ -55,6 +65,7 @@ internal sealed class KeySessions
     public IEnumerable<StoredRegister> Remove(KeySession session)
     {
         sessions.Remove(session.Id);
+        ids.Remove(session.Id);
         byDue.Remove((session.DueMs, session.Id));
         owned.Remove(session.Id, out var registers);
         if (sessions.Count == 0)

@@ -65,6 +65,12 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
 
     public sealed record RenewSession : OfSession;
 
+    /// <summary>
+    /// Renews these sessions instead of <see cref="Session"/>, and returns a <see cref="RenewalResult"/>. It needs
+    /// <see cref="LogRules.JointRenewals"/>.
+    /// </summary>
+    public sealed record RenewSessions(EquatableArray<ulong> Ids) : OfSession;
+
     public sealed record CloseSession : OfSession;
 
     /// <summary>If not null, it replaces <see cref="Condition"/>.</summary>
@@ -82,8 +88,10 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     /// <summary>Such a command drops its idempotency key, because its result would push the keys of writes out of the log's memory.</summary>
     public bool OnlyReads => this is Transaction transaction && transaction.Steps.All(step => step is Get);
 
+    public bool IsRenewal => this is RenewSession or RenewSessions;
+
     /// <summary>Other calls must not crowd out such a command, because keys would end too early or stay too long.</summary>
-    public bool IsUrgent => this is RenewSession or CloseSession;
+    public bool IsUrgent => IsRenewal || this is CloseSession;
 
     /// <summary>Returns the idempotency key with which a member submits this command. A command with a key is never urgent.</summary>
     internal (string? Key, bool IsUrgent) Submission(string? idempotencyKey) =>
@@ -95,6 +103,8 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     public string? Problem => this switch
     {
         Transaction transaction => ProblemOf(transaction),
+        RenewSessions { Ids.Count: > 0 and <= RenewalResult.MaxSessions } => null,
+        RenewSessions => $"A renewal must name 1 to {RenewalResult.MaxSessions} sessions.",
         OfSession { Session: 0 } => "The session is 0: give the id of an open session.",
         OpenSession { TimeoutMs: < OpenSession.MinTimeoutMs or > Sessions.MaxTimeoutMs } => "The timeout of a session must be 1 second to 1 day.",
         OfManyKeys => RegisterKey.PrefixProblem(Key),

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Protocol.Registers;
 
@@ -22,6 +23,7 @@ internal static class RegisterCommandFormat
         RenewSession = 10,
         CloseSession = 11,
         KeepingPut = 12,
+        RenewSessions = 13,
     }
 
     public static Value Encode(RegisterCommand command)
@@ -38,6 +40,7 @@ internal static class RegisterCommandFormat
     {
         RegisterCommand.Put put => put.Value.Bytes.Length,
         RegisterCommand.Transaction transaction => transaction.Steps.Sum(EstimatedBytes),
+        RegisterCommand.RenewSessions renewal => renewal.Ids.Count * sizeof(ulong),
         _ => 0,
     };
 
@@ -76,6 +79,9 @@ internal static class RegisterCommandFormat
             case RegisterCommand.OpenSession open:
                 writer.Number(open.TimeoutMs);
                 break;
+            case RegisterCommand.RenewSessions renewal:
+                RenewalResult.WriteSessions(writer, renewal.Ids);
+                break;
         }
     }
 
@@ -89,6 +95,7 @@ internal static class RegisterCommandFormat
         RegisterCommand.ForgetFences => Tag.ForgetFences,
         RegisterCommand.OpenSession => Tag.OpenSession,
         RegisterCommand.RenewSession => Tag.RenewSession,
+        RegisterCommand.RenewSessions => Tag.RenewSessions,
         RegisterCommand.CloseSession => Tag.CloseSession,
         _ => throw new ArgumentException("This command has no form in the log.", nameof(command)),
     };
@@ -138,6 +145,7 @@ internal static class RegisterCommandFormat
             Tag.ForgetFences => new RegisterCommand.ForgetFences(RegisterFormat.Text(ref reader)),
             Tag.OpenSession => new RegisterCommand.OpenSession(reader.Number()),
             Tag.RenewSession => new RegisterCommand.RenewSession(),
+            Tag.RenewSessions => new RegisterCommand.RenewSessions(RenewalResult.ReadSessions(ref reader)),
             Tag.CloseSession => new RegisterCommand.CloseSession(),
             _ => throw new FormatException("no such command"),
         };

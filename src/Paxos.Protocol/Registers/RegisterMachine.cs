@@ -48,9 +48,12 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
         var decoded = RegisterCommand.Decode(command);
         if (decoded is RegisterCommand.Put { KeepsLifetime: true } && !context.Rules.PutsKeepLifetimes)
             throw new FormatException("no such command");
+        if (decoded is RegisterCommand.RenewSessions && !context.Rules.SessionsRenewTogether)
+            throw new FormatException("no such command");
         output.Result(state.Refuse(decoded, decoded.User)?.Encode() ?? decoded switch
         {
             RegisterCommand.Transaction transaction => Transact(transaction, context.TimeMs, output),
+            RegisterCommand.RenewSessions renewal => Renew(renewal, context.TimeMs).Encode(),
             RegisterCommand.OfManyKeys ofManyKeys => new CountResult(ApplyToMany(ofManyKeys, context.TimeMs, output)).Encode(),
             _ => ApplyToOne(decoded, context.TimeMs, output).Encode(),
         });
@@ -124,7 +127,7 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
 
     /// <summary>Returns sessions in the order of their ids.</summary>
     public IReadOnlyList<ListedSession> ListSessions(ulong after, int limit) =>
-        [.. state.Sessions.All.Where(session => session.Id > after).OrderBy(session => session.Id).Take(limit).Select(WithKeys)];
+        [.. state.Sessions.After(after).Take(limit).Select(WithKeys)];
 
     /// <summary>Returns the ids of the user's sessions that have a key which matches.</summary>
     public IReadOnlyList<ulong> FindSessions(string user, Func<string, bool> matches) =>
@@ -254,7 +257,7 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
                 state.Sessions.Set(new KeySession(open.Session, open.User, open.TimeoutMs, DueAt(timeMs, open.TimeoutMs)));
                 return 0;
             case (RegisterCommand.RenewSession, { } session):
-                state.Sessions.Set(session with { DueMs = DueAt(timeMs, session.TimeoutMs) });
+                Renew(session, timeMs);
                 return 0;
             case (RegisterCommand.CloseSession, { } session):
                 return NotifyDeleted(state.End(session), output);
@@ -262,6 +265,22 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
                 throw new FormatException("the command names no session");
         }
     }
+
+    private RenewalResult Renew(RegisterCommand.RenewSessions renewal, ulong timeMs)
+    {
+        var (ended, forbidden) = (ImmutableArray.CreateBuilder<ulong>(), ImmutableArray.CreateBuilder<ulong>());
+        foreach (var id in renewal.Ids.AsSpan())
+        {
+            var session = state.Sessions.Find(id);
+            if (RegisterState.RefusalOf(session, renewal, renewal.User) is { } refusal)
+                (refusal == RefusalKind.SessionEnded ? ended : forbidden).Add(id);
+            else
+                Renew(session!, timeMs);
+        }
+        return new RenewalResult(ended.DrainToImmutable(), forbidden.DrainToImmutable());
+    }
+
+    private void Renew(KeySession session, ulong timeMs) => state.Sessions.Set(session with { DueMs = DueAt(timeMs, session.TimeoutMs) });
 
     private int NotifyDeleted(RegisterTable deleted, IOutput output)
     {

@@ -62,15 +62,19 @@ internal sealed class RegisterState
             return new RegisterRefusal(RefusalKind.StaleToken, highest, command.Key);
         if (command.Session == 0)
             return null;
-        RefusalKind? kind = (Sessions.Find(command.Session), command) switch
-        {
-            (null, RegisterCommand.OpenSession) => null,
-            (_, RegisterCommand.OpenSession) => RefusalKind.SessionExists,
-            (null, _) or ({ IsRevoked: true }, not RegisterCommand.CloseSession) => RefusalKind.SessionEnded,
-            ({ User: var owner }, _) => user.Length > 0 && user != owner ? RefusalKind.SessionOfOtherUser : null,
-        };
+        var kind = RefusalOf(Sessions.Find(command.Session), command, user);
         return kind is null ? null : new RegisterRefusal(kind.Value, command.Session);
     }
+
+    /// <summary>Returns why the user's command cannot use the session, or null.</summary>
+    /// <param name="session">Null: there is no such session.</param>
+    public static RefusalKind? RefusalOf(KeySession? session, RegisterCommand command, string user) => (session, command) switch
+    {
+        (null, RegisterCommand.OpenSession) => null,
+        (_, RegisterCommand.OpenSession) => RefusalKind.SessionExists,
+        (null, _) or ({ IsRevoked: true }, not RegisterCommand.CloseSession) => RefusalKind.SessionEnded,
+        ({ User: var owner }, _) => user.Length > 0 && user != owner ? RefusalKind.SessionOfOtherUser : null,
+    };
 
     /// <summary>Returns by how much a put or a delete would change <see cref="SizeBytes"/>.</summary>
     public long GrowthOf(RegisterCommand step)

@@ -258,6 +258,8 @@ public sealed class LogSimulation
             new Decider(number, this).Begin();
         for (var number = 0; number < Options.KeySetCallers; number++)
             new KeySetCaller(this).Begin();
+        if (Options.KeySetCallers > 0)
+            new SessionOwner(this).Begin();
         foreach (var group in Groups.Skip(1))
             new SideWriter(group, this).Begin();
         for (var number = 1; number <= Options.LeaseOwners; number++)

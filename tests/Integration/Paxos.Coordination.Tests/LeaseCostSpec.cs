@@ -142,6 +142,10 @@ public sealed class LeaseCostSpec
 
         public SessionContext Sessions => calls.Sessions;
 
+        public SessionKeeper Keeper => calls.Keeper;
+
+        public bool CanRenewTogether => calls.CanRenewTogether;
+
         public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
         {
             Commands++;

@@ -21,6 +21,7 @@ public sealed class CodecFuzzTests
     [
         new Command.Open(UInt128.MaxValue / 3),
         new Command.KeepAlive(300),
+        new Command.KeepAllAlive(new([300, 7]), 9),
         new Command.Close(7),
         new Command.Apply(1, 200, 70_000, Value.FromUtf8("blue")),
         new Command.Keyed("schlüssel", Value.FromUtf8("green")),

@@ -15,6 +15,8 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
 
     public bool CanKeepLifetimes => CanKeep(group);
 
+    public bool CanRenewTogether => calls.CanRenewTogether;
+
     public static bool CanKeep(LogGroup group) => group.Board.Rules >= LogRules.KeptLifetimes;
 
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)

@@ -12,6 +12,9 @@ internal interface IRegisterCalls : IRevocable
     /// <summary>True if all groups are known to have <see cref="LogRules.KeptLifetimes"/>. A client learns it from a read.</summary>
     bool CanKeepLifetimes { get; }
 
+    /// <summary>True if all groups are known to have <see cref="LogRules.JointRenewals"/>.</summary>
+    bool CanRenewTogether { get; }
+
     Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default);
 
     Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct);

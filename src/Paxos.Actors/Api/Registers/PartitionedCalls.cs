@@ -1,6 +1,7 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Registers;
@@ -11,6 +12,8 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
     public SessionContext Context => groups[0].Context;
 
     public bool CanKeepLifetimes => groups.All(group => group.CanKeepLifetimes);
+
+    public bool CanRenewTogether => groups.All(group => group.CanRenewTogether);
 
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default) =>
         layout.GroupOf(command) is { } only
@@ -69,7 +72,7 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
         await ((Task)all).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var results = parts.Where(part => part.IsCompletedSuccessfully).ToLookup(part => RegisterRefusal.In(part.Result) is null, part => part.Result);
         var (applied, refusals) = (results[true].ToList(), results[false].ToList());
-        var removes = command is not (RegisterCommand.OpenSession or RegisterCommand.RenewSession);
+        var removes = command is not (RegisterCommand.OpenSession or { IsRenewal: true });
         if (removes && all.Exception?.InnerExceptions is { } failures
             && (applied.Count > 0 || parts.Any(part => part.IsCanceled) || failures.Any(failure => failure is OutcomeUnknownException)))
         {
@@ -84,6 +87,7 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
         // A session lives only while all groups have it, but it can be closed while any group has it.
         return refusals.Count > 0 && (!removes || applied.Count == 0)
             ? refusals[0]
+            : command is RegisterCommand.RenewSessions ? RenewalResult.Combine(applied.ConvertAll(RenewalResult.Decode)).Encode()
             : new CountResult(applied.Sum(result => CountResult.Decode(result).Count)).Encode();
     }
 

@@ -36,6 +36,8 @@ internal sealed class RegisterSession(ReplicatedRegisters store, LogSession sess
         return new RegisterSession(store, await LogSession.OpenAsync(new Translation(store), timeout, ct).ConfigureAwait(false));
     }
 
+    public static SessionKeeper NewKeeper(ReplicatedRegisters store) => new(new Translation(store));
+
     public ValueTask DisposeAsync()
     {
         if (!session.IsLost)
@@ -52,10 +54,16 @@ internal sealed class RegisterSession(ReplicatedRegisters store, LogSession sess
 
         public SessionContext Sessions => store.Context;
 
+        public SessionKeeper Keeper => store.Keeper;
+
+        public bool CanRenewTogether => store.Calls.CanRenewTogether;
+
         public async Task<Value> SendAsync(Command command, CancellationToken ct)
         {
             try
             {
+                if (command is Command.KeepAllAlive all)
+                    return await store.RenewSessionsAsync(all.Sessions, ct).ConfigureAwait(false);
                 var result = new CanonicalWriter(CanonicalWriter.MaxNumberBytes);
                 if (command is Command.Open open)
                     result.Number(await CreateAsync(open.TimeoutMs, ct).ConfigureAwait(false));

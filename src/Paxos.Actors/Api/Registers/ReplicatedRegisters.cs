@@ -28,6 +28,9 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     /// <summary>Null for the store that serves the clients, because their calls do not belong to this node's app.</summary>
     public IAppObserver? Observer { get; init; }
 
+    /// <summary>Renews the sessions of <see cref="OpenSessionAsync"/>.</summary>
+    public SessionKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => RegisterSession.NewKeeper(this));
+
     private CallOptions CallOptions { get; init; }
 
     /// <summary>Returns registers whose commands have these options.</summary>
@@ -105,6 +108,10 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     }
 
     public Task RenewSessionAsync(ulong id, CancellationToken ct) => ApplyAsync(new RegisterCommand.RenewSession { Session = id }, idempotencyKey: null, ct);
+
+    /// <summary>Returns an encoded <see cref="Protocol.Log.RenewalResult"/>.</summary>
+    public Task<Value> RenewSessionsAsync(EquatableArray<ulong> ids, CancellationToken ct) =>
+        ApplyAsync(new RegisterCommand.RenewSessions(ids), idempotencyKey: null, ct);
 
     /// <summary>Closes a session that may be open in only some groups. Ignores a failure, because the session then expires.</summary>
     public void CloseSessionInBackground(ulong id) =>

@@ -267,6 +267,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
             // Releases without these rules cannot decode such a command.
             if (command is { Origin: not null } && !rules.AppsNumberWrites)
                 continue;
+            if (command is Command.KeepAllAlive && !rules.SessionsRenewTogether)
+                continue;
             if (command is null || ApplyToReplica(command, batch.WallMs, effects))
                 continue;
             var result = Apply(command, batch.WallMs, isLate, effects);
@@ -397,6 +399,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
                 return new Result(ResultKind.Done, new Value(writer.Written.ToArray()));
             case Command.KeepAlive m:
                 return new Result(sessions.KeepAlive(m.Session, TimeMs) ? ResultKind.Done : ResultKind.SessionExpired, default);
+            case Command.KeepAllAlive m:
+                return new Result(ResultKind.Done, sessions.KeepAlive(m.Sessions, TimeMs).Encode());
             case Command.Close m:
                 if (!sessions.Close(m.Session))
                     return new Result(ResultKind.SessionExpired, default);

@@ -83,6 +83,7 @@ internal readonly record struct CommandId(UInt128 Token, ulong Session, ulong Se
     {
         Command.Open m => new CommandId(m.Token, 0, 0, null),
         Command.KeepAlive m => new CommandId(m.Nonce, m.Session, 0, null),
+        Command.KeepAllAlive m => new CommandId(m.Nonce, 0, (ulong)m.Sessions.Count, null),
         Command.Close m => new CommandId(0, m.Session, 0, null),
         Command.Apply m => new CommandId(0, m.Session, m.Sequence, null),
         Command.Keyed m => new CommandId(m.Nonce, 0, 0, m.Key),

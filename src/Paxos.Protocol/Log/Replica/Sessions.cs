@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Paxos.Protocol.Log;
 
 /// <param name="TimeoutMs">0 in snapshots of old versions, which means the log's default timeout.</param>
@@ -27,7 +29,13 @@ internal sealed class Sessions(LogSettings settings)
     private readonly Dictionary<UInt128, LinkedListNode<Session>> byToken = [];
 
     // One list for each timeout, the shortest first. The log's time never goes back, so each list is sorted by deadline.
-    private readonly SortedList<ulong, LinkedList<Session>> byTimeout = [];
+    private readonly SortedDictionary<ulong, Line> byTimeout = [];
+
+    // The same lists by their first deadlines. A command only moves a deadline later, so Next corrects the order when it needs to.
+    private readonly SortedSet<Line> byDeadline = new(Comparer<Line>.Create(
+        static (one, other) => one.NotBeforeMs != other.NotBeforeMs
+            ? one.NotBeforeMs.CompareTo(other.NotBeforeMs)
+            : one.TimeoutMs.CompareTo(other.TimeoutMs)));
 
     // The size of the results that are not small.
     private long resultBytes;
@@ -51,13 +59,16 @@ internal sealed class Sessions(LogSettings settings)
     {
         get
         {
-            Session? next = null;
-            for (var i = 0; i < byTimeout.Count; i++)
+            while (byDeadline.Min is { } line)
             {
-                if (byTimeout.GetValueAtIndex(i).First is { Value: var first } && first.DeadlineMs < (next?.DeadlineMs ?? ulong.MaxValue))
-                    next = first;
+                var first = line.Sessions.First!.Value;
+                if (first.DeadlineMs == line.NotBeforeMs)
+                    return first;
+                byDeadline.Remove(line);
+                line.NotBeforeMs = first.DeadlineMs;
+                byDeadline.Add(line);
             }
-            return next;
+            return null;
         }
     }
 
@@ -84,6 +95,18 @@ internal sealed class Sessions(LogSettings settings)
         return true;
     }
 
+    /// <summary>Renews those of the sessions that exist.</summary>
+    public RenewalResult KeepAlive(EquatableArray<ulong> numbers, ulong timeMs)
+    {
+        var ended = ImmutableArray.CreateBuilder<ulong>();
+        foreach (var number in numbers.AsSpan())
+        {
+            if (!KeepAlive(number, timeMs))
+                ended.Add(number);
+        }
+        return new RenewalResult(ended.DrainToImmutable());
+    }
+
     public bool Close(ulong number)
     {
         if (!byNumber.Remove(number, out var session))
@@ -93,8 +116,8 @@ internal sealed class Sessions(LogSettings settings)
         resultBytes -= session.Value.Results.Values.Sum(SizeOf);
         var others = session.List!;
         others.Remove(session);
-        if (others.Count == 0)
-            byTimeout.Remove(session.Value.TimeoutMs);
+        if (others.Count == 0 && byTimeout.Remove(session.Value.TimeoutMs, out var line))
+            byDeadline.Remove(line);
         return true;
     }
 
@@ -139,9 +162,9 @@ internal sealed class Sessions(LogSettings settings)
         var states = new SessionState[byNumber.Count];
         var next = 0;
         // One method without LINQ: the runtime compiles it when the empty state is frozen at the start, and not while the log waits.
-        for (var i = 0; i < byTimeout.Count; i++)
+        foreach (var line in byTimeout.Values)
         {
-            foreach (var session in byTimeout.GetValueAtIndex(i))
+            foreach (var session in line.Sessions)
             {
                 // Sorted, so that equal states give equal bytes.
                 var sequences = new ulong[session.Results.Count];
@@ -165,6 +188,7 @@ internal sealed class Sessions(LogSettings settings)
         byNumber.Clear();
         byToken.Clear();
         byTimeout.Clear();
+        byDeadline.Clear();
         resultBytes = 0;
         sessionsOfApps = 0;
     }
@@ -212,9 +236,12 @@ internal sealed class Sessions(LogSettings settings)
 
     private void Add(Session session)
     {
-        if (!byTimeout.TryGetValue(session.TimeoutMs, out var others))
-            byTimeout.Add(session.TimeoutMs, others = new LinkedList<Session>());
-        var node = others.AddLast(session);
+        if (!byTimeout.TryGetValue(session.TimeoutMs, out var line))
+        {
+            byTimeout.Add(session.TimeoutMs, line = new Line(session.TimeoutMs) { NotBeforeMs = session.DeadlineMs });
+            byDeadline.Add(line);
+        }
+        var node = line.Sessions.AddLast(session);
         byNumber.Add(session.Number, node);
         byToken.Add(session.Token, node);
         sessionsOfApps += session.IsOfApp ? 1 : 0;
@@ -227,6 +254,17 @@ internal sealed class Sessions(LogSettings settings)
         var others = session.List!;
         others.Remove(session);
         others.AddLast(session);
+    }
+
+    /// <summary>The sessions with one timeout. There is at least one.</summary>
+    private sealed class Line(ulong timeoutMs)
+    {
+        public ulong TimeoutMs { get; } = timeoutMs;
+
+        public LinkedList<Session> Sessions { get; } = [];
+
+        /// <summary>None of the sessions ends before this time.</summary>
+        public ulong NotBeforeMs { get; set; }
     }
 
     private sealed class Session(ulong number, UInt128 token, ulong timeoutMs)

@@ -55,7 +55,7 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
     }
 
     public Task<T> OnCallAsync<T>(AppCall call, Task<T> outcome) =>
-        call.Request is RegisterCommand.RenewSession || (call.Request is Decision.Request && !openDecisions.Add(call.Request))
+        call.Request is RegisterCommand { IsRenewal: true } || (call.Request is Decision.Request && !openDecisions.Add(call.Request))
             ? outcome
             : FollowAsync(call, outcome);
 

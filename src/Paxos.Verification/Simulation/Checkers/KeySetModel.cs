@@ -1,4 +1,5 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.TestKit.Simulation;
@@ -37,6 +38,7 @@ internal sealed class KeySetOperation(RegisterCommand command, long invokedUs) :
 internal readonly record struct KeySetModel(EquatableArray<KeySetModel.Cell> Cells, bool IsOpen, long KeptUntilUs = 0, long ExpiredUs = 0)
 {
     public const int Keys = 3;
+    public const ulong NoSession = ulong.MaxValue;
 
     public static readonly KeySetModel Empty = new(new([.. new Cell[Keys]]), IsOpen: false);
 
@@ -44,6 +46,8 @@ internal readonly record struct KeySetModel(EquatableArray<KeySetModel.Cell> Cel
     {
         if (RegisterRefusal.In(result) is { } refusal)
             return $"{refusal.Kind}";
+        if (command is RegisterCommand.RenewSessions renewal && RenewalResult.Decode(result).Ended is var ended)
+            return ended == renewal.Ids ? nameof(RefusalKind.SessionEnded) : ended is [NoSession] ? "0" : $"{ended} ended";
         if (command is RegisterCommand.OfManyKeys)
             return $"{CountResult.Decode(result).Count}";
         if (command is not RegisterCommand.Transaction)
@@ -64,7 +68,7 @@ internal readonly record struct KeySetModel(EquatableArray<KeySetModel.Cell> Cel
                 (this with { Cells = new([.. Cells.Select(cell => cell with { Fence = 0 })]) }, $"{Cells.Count(cell => cell.Fence > 0)}"),
             RegisterCommand.OpenSession => (this with { IsOpen = true, KeptUntilUs = operation.KeepsUntilUs }, "0"),
             RegisterCommand.OfSession when !IsOpen => (this, nameof(RefusalKind.SessionEnded)),
-            RegisterCommand.RenewSession => (this with { KeptUntilUs = Math.Max(KeptUntilUs, operation.Answer is null ? 0 : operation.KeepsUntilUs) }, "0"),
+            { IsRenewal: true } => (this with { KeptUntilUs = Math.Max(KeptUntilUs, operation.Answer is null ? 0 : operation.KeepsUntilUs) }, "0"),
             RegisterCommand.CloseSession => (this with { IsOpen = false, ExpiredUs = operation.IsExpiry ? KeptUntilUs : 0 }).Without(cell => cell.IsOwned),
             _ => throw new NotSupportedException($"The model does not know {operation}."),
         };

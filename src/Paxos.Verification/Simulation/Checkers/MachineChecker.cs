@@ -29,6 +29,7 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
     private readonly Dictionary<ulong, ulong> defaultTimeoutsMs = [];
     private readonly HashSet<(ulong Session, ulong Sequence)> sequences = [];
     private readonly Dictionary<ulong, byte[]> snapshots = [];
+    private readonly Dictionary<CommandId, EquatableArray<ulong>> renewals = [];
 
     // When the current slot was first proposed.
     private ulong proposedMs;
@@ -72,6 +73,8 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
     private bool MayComeAgain(string value, int times) =>
         askedMs.TryGetValue(value, out var asked) && times < asked.Count && proposedMs >= asked[times];
 
+    public void Renewing(Command.KeepAllAlive renewal) => renewals.Add(CommandId.Of(renewal), renewal.Sessions);
+
     public void SessionOpened(ulong session, ulong timeoutMs) => timeoutsMs[session] = timeoutMs;
 
     /// <summary>Only the first node that ends a session is checked.</summary>
@@ -93,7 +96,9 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
         {
             if (effect is Completed { Id.Key: { } key, Result: var result })
                 Answered(key, result, proposedMs);
-            if (effect is Completed { Result.Kind: not ResultKind.SessionExpired } completed)
+            if (effect is Completed renewal && renewals.TryGetValue(renewal.Id, out var named))
+                Renewed(named, RenewalResult.Decode(renewal.Result.Value), proposedMs);
+            else if (effect is Completed { Result.Kind: not ResultKind.SessionExpired } completed)
                 Touch(completed, proposedMs);
             else if (effect is Notified notified && notified.Topic.StartsWith(Expiring))
                 Changed(notified, proposedMs);
@@ -112,6 +117,18 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
         if (!answers.TryGetValue(key, out var all))
             answers.Add(key, all = []);
         all.Add((proposedMs, result));
+    }
+
+    private void Renewed(EquatableArray<ulong> named, RenewalResult result, ulong proposedMs)
+    {
+        foreach (var session in named)
+        {
+            var isOpen = sessions.TryGetValue(session, out var touchedMs);
+            if (isOpen == result.Ended.Contains(session))
+                invariants.Break(LogInvariant.NothingEndsEarly, $"a renewal of {named} is wrong about {session}: {result.Ended} ended");
+            if (isOpen)
+                sessions[session] = Math.Max(touchedMs, proposedMs);
+        }
     }
 
     private void Touch(Completed completed, ulong proposedMs)

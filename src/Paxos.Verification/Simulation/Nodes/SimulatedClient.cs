@@ -52,11 +52,8 @@ internal sealed class SimulatedClient : IHost
     /// <param name="key">The idempotency key, if the command has one.</param>
     public void Submit(Value command, string? key, Action<Outcome, Value> ended)
     {
-        if (log.Life?.State.RefusalOf(isWrite: true) is not null)
-        {
-            world.Schedule.In(0, () => ended(Outcome.NotApplied, default));
+        if (IsRefused(ended))
             return;
-        }
         var call = Begin(ended);
         Act(yields =>
         {
@@ -65,6 +62,15 @@ internal sealed class SimulatedClient : IHost
             else
                 client.SubmitKeyed(call, key, command, node.Now, yields);
         });
+    }
+
+    /// <summary>Passes on a command of a session that an app keeps itself.</summary>
+    public void Relay(Command command, Action<Outcome, Value> ended)
+    {
+        if (IsRefused(ended))
+            return;
+        var call = Begin(ended);
+        Act(yields => client.Relay(call, command, node.Now, yields));
     }
 
     public void Read(string key, Action<Outcome, Value> ended) =>
@@ -114,6 +120,14 @@ internal sealed class SimulatedClient : IHost
         foreach (var (call, ended) in calls.ToList())
             ended(questions.ContainsKey(call) ? Outcome.NotApplied : Outcome.Unknown, default);
         calls.Clear();
+    }
+
+    private bool IsRefused(Action<Outcome, Value> ended)
+    {
+        if (log.Life?.State.RefusalOf(isWrite: true) is null)
+            return false;
+        world.Schedule.In(0, () => ended(Outcome.NotApplied, default));
+        return true;
     }
 
     // Calls that are made at almost the same time share a message.

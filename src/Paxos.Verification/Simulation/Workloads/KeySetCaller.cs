@@ -17,8 +17,8 @@ internal sealed class KeySetCaller(LogSimulation world)
             Begin();
             return;
         }
-        var canKeep = up.Exists(node => node.Replica?.Rules >= Protocol.Log.LogRules.KeptLifetimes);
-        var operation = world.KeySets.Begin(world.Random, world.Schedule.NowUs, canKeep: canKeep);
+        var hasRules13 = up.Exists(node => node.Replica?.Rules >= Protocol.Log.LogRules.KeptLifetimes);
+        var operation = world.KeySets.Begin(world.Random, world.Schedule.NowUs, hasRules13: hasRules13);
         up[world.Random.Next(up.Count)].Front!.Submit(operation.Command.Encode(), null, (outcome, result) =>
         {
             if (outcome == Outcome.Done)

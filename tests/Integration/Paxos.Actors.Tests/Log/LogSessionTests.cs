@@ -134,6 +134,10 @@ public sealed class LogSessionTests
         public SessionContext Sessions =>
             new(Eventually.Bound, MaxInFlight: 3, Clock, new Platform { Time = VirtualTime.Clock }, Stopping.Token);
 
+        public SessionKeeper Keeper => field ??= new SessionKeeper(this);
+
+        public bool CanRenewTogether => true;
+
         /// <summary>Waits for the next command of this type. Earlier signs of life get no answer.</summary>
         public async Task<Sent> NextAsync<TCommand>()
             where TCommand : Command

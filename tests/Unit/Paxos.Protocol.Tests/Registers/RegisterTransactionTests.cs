@@ -10,6 +10,7 @@ public sealed class RegisterTransactionTests
     private readonly RegisterMachine machine = new();
     private ulong index;
     private ulong nowMs;
+    private EntryRules rules;
 
     [Fact]
     public void A_transaction_runs_one_branch_at_one_revision()
@@ -78,6 +79,55 @@ public sealed class RegisterTransactionTests
         Assert.Empty(At(1899));
         Assert.Equal([$"-a@{index + 1}", $"-c@{index + 1}"], At(1900));
         Assert.Equal((2, ulong.MaxValue), (machine.Count, machine.DueMs));
+    }
+
+    [Theory]
+    [InlineData("ann", new ulong[] { 2 }, new ulong[] { 1900, 1000, 1900 })]
+    [InlineData("", new ulong[0], new ulong[] { 1900, 1900, 1900 })]
+    public void A_joint_renewal_treats_each_session_as_a_single_one_would(string user, ulong[] forbidden, ulong[] deadlines)
+    {
+        Apply(new OpenSession(5000) { Session = 4, User = "ann" });
+        OnBoth((each, context, output) => each.OnSuccession(graceMs: 0, context, output));
+        foreach (var (id, owner) in (ValueTuple<ulong, string>[])[(1, "ann"), (2, "bob"), (3, "ann")])
+            Apply(new OpenSession(1000) { Session = id, User = owner });
+        var renewal = new RenewSessions(new([1, 2, 9, 3, 4])) { User = user };
+        (nowMs, rules) = (900, new EntryRules(12));
+        Assert.Throws<FormatException>(() => Apply(renewal));
+        Assert.Equal(1000UL, machine.DueMs);
+
+        rules = new EntryRules(13);
+        Assert.Equal(new RenewalResult(new([9, 4]), new([.. forbidden])), RenewalResult.Decode(Apply(renewal).Value));
+        Assert.Equal([.. deadlines, 5000], machine.ListSessions(after: 0, limit: 9).Select(listed => listed.Session.DueMs));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(RenewalResult.MaxSessions + 1)]
+    public void A_joint_renewal_has_a_limit(int count) =>
+        Assert.Contains("1 to 1000 sessions", new RenewSessions(new([.. Enumerable.Repeat(1UL, count)])).Problem);
+
+    [Theory]
+    [InlineData(0UL, new ulong[] { 3, 5 })]
+    [InlineData(3UL, new ulong[] { 5, ulong.MaxValue })]
+    [InlineData(6UL, new ulong[] { ulong.MaxValue })]
+    [InlineData(ulong.MaxValue, new ulong[0])]
+    public void A_page_has_the_next_open_sessions_in_the_order_of_their_ids(ulong after, ulong[] page)
+    {
+        foreach (var id in (ulong[])[ulong.MaxValue, 5, 4, 3])
+            Apply(new OpenSession(1000) { Session = id });
+        Apply(new CloseSession { Session = 4 });
+        Assert.Equal(page, machine.ListSessions(after, limit: 2).Select(listed => listed.Session.Id));
+    }
+
+    [Fact]
+    public void A_page_of_sessions_allocates_little_beside_many_others()
+    {
+        for (ulong id = 1; id <= 10_000; id++)
+            machine.Apply(new Context(1, id, 0, 0, 0, 0), new OpenSession(1000) { Session = id }.Encode(), new Output());
+        machine.ListSessions(after: 5000, limit: 2);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Equal(2, machine.ListSessions(after: 5000, limit: 2).Count);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4000);
     }
 
     [Fact]
@@ -151,7 +201,8 @@ public sealed class RegisterTransactionTests
 
     private Output OnBoth(Action<RegisterMachine, Context, Output> call)
     {
-        var (restored, context, output, other) = (new RegisterMachine(), new Context(1, ++index, nowMs, 0, 0, 0), new Output(), new Output());
+        var (restored, output, other) = (new RegisterMachine(), new Output(), new Output());
+        var context = new Context(1, ++index, nowMs, 0, 0, 0) { Rules = rules };
         restored.Restore(new MemoryStream(SnapshotOf(machine)));
         call(machine, context, output);
         call(restored, context, other);

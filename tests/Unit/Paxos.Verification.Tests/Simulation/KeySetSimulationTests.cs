@@ -15,7 +15,9 @@ public sealed class KeySetSimulationTests
         var results = Enumerable.Range(1, 20).Select(seed => LogSimulation.Run(seed, SimulationOptions.DrawWithTransactions(seed) with { Protocol = protocol })).ToList();
 
         Assert.DoesNotContain(results, result => result.Broken is not null);
-        Assert.All(KeySetHistory.RareEvents, rare => Assert.Contains(results, result => result.Sometimes.GetValueOrDefault(rare) > 0));
+        Assert.All(
+            [.. KeySetHistory.RareEvents, SessionOwner.EndedAlone],
+            rare => Assert.Contains(results, result => result.Sometimes.GetValueOrDefault(rare) > 0));
     }
 
     [Theory]

@@ -34,6 +34,12 @@ internal interface ISessionCalls
     Task<Value> SendAsync(Command command, CancellationToken ct);
 
     SessionContext Sessions { get; }
+
+    /// <summary>The one keeper of this process for the log.</summary>
+    SessionKeeper Keeper { get; }
+
+    /// <summary>True if the log is known to have <see cref="LogRules.JointRenewals"/>.</summary>
+    bool CanRenewTogether { get; }
 }
 
 /// <summary>What a <see cref="LogSession"/> needs to know about the process in which it runs.</summary>

@@ -23,6 +23,10 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         IsMember = true,
     };
 
+    public SessionKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new SessionKeeper(this));
+
+    public bool CanRenewTogether => group.Board.Rules >= LogRules.JointRenewals;
+
     public WatchSource? Source =>
         group.Lineage is { } lineage ? WatchSource.OfMachine(settings.Cluster, lineage, group.Group.ToString()) : null;
 

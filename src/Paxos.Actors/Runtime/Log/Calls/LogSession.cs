@@ -8,8 +8,8 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Log;
 
 /// <summary>
-/// A session of an app in one log. The session keeps itself alive, and numbers its commands so that the log applies each one once. Any
-/// member can pass them on, because only the log stores the session.
+/// A session of an app in one log, which a <see cref="SessionKeeper"/> renews. It numbers its commands so that the log applies each one
+/// once. Any member can pass them on, because only the log stores the session.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The source of the token holds nothing that must be released.")]
 internal sealed class LogSession
@@ -22,13 +22,11 @@ internal sealed class LogSession
     private readonly CancellationTokenSource ended = new();
     private readonly TaskCompletionSource closing = new();
     private readonly Lock gate = new();
-    private readonly Alarm alarm;
 
     // The numbers of the commands that wait for their results.
     private readonly HashSet<ulong> waiting = [];
     private ulong sequence;
     private ulong acknowledged;
-    private ulong nonce;
     private volatile bool isEndedByStop;
 
     // The log last renewed the session at this time or later. So the session cannot end before its timeout has passed since this time.
@@ -38,8 +36,7 @@ internal sealed class LogSession
     {
         (this.calls, this.timeout, Number, renewedAt) = (calls, timeout, number, openedAt);
         context = calls.Sessions;
-        alarm = Alarm.Create(context.Platform.Time, OnAlarm);
-        alarm.Set(IntervalOf(timeout));
+        calls.Keeper.Add(this);
         _ = context.Platform.Time.Detached(AwaitEndAsync);
         context.Platform.Observer?.OnSessionOpened(timeout, Ended);
     }
@@ -54,17 +51,19 @@ internal sealed class LogSession
     public bool IsLost => Ended.IsCancellationRequested && !isEndedByStop;
 
     /// <summary>True if the session may have expired. Unlike <see cref="Ended"/>, it does not wait for a timer.</summary>
-    public bool IsOverdue => MayHaveEnded(Silence, timeout);
+    public bool IsOverdue => Silence >= MaxSilence;
 
     /// <summary>The time since the last renewal that the log has confirmed, measured from when the renewal was sent.</summary>
-    public TimeSpan Silence
-    {
-        get
-        {
-            lock (gate)
-                return context.Clock.GetElapsedTime(renewedAt);
-        }
-    }
+    public TimeSpan Silence => SilenceAt(context.Clock.GetTimestamp());
+
+    /// <summary>The session needs a renewal after this <see cref="Silence"/>.</summary>
+    public TimeSpan RenewAfter => timeout / 3;
+
+    /// <summary>The session must end after this <see cref="Silence"/>.</summary>
+    public TimeSpan MaxSilence => MaxSilenceOf(timeout);
+
+    /// <summary>The least time between two renewals.</summary>
+    public TimeSpan Interval => IntervalOf(timeout);
 
     /// <param name="timeout">The log ends the session after this time without a command or a sign of life.</param>
     /// <exception cref="NotAppliedException">There is no leader.</exception>
@@ -81,7 +80,7 @@ internal sealed class LogSession
             try
             {
                 var number = NumberIn(await opening.WaitAsync(ct).ConfigureAwait(false));
-                if (!MayHaveEnded(calls.Sessions.Clock.GetElapsedTime(sentAt), timeout))
+                if (calls.Sessions.Clock.GetElapsedTime(sentAt) < MaxSilenceOf(timeout))
                     return new LogSession(calls, timeout, number, sentAt);
                 // The answer is too late to rely on the session.
                 _ = platform.Time.Detached(() => CloseAsync(calls, number));
@@ -116,14 +115,13 @@ internal sealed class LogSession
             var result = await calls.SendAsync(command, ct).ConfigureAwait(false);
             Renew(sentAt);
             // The result may grant a lock, and the timer may not have fired since this process was paused.
-            if (MayHaveEnded(Silence, timeout) && !Ended.IsCancellationRequested)
+            if (IsOverdue && !Ended.IsCancellationRequested)
                 _ = context.Platform.Time.Detached(CloseAsync);
             return result;
         }
         catch (SessionExpiredException)
         {
-            ReportExpiry();
-            End();
+            OnExpired();
             throw;
         }
         finally
@@ -140,6 +138,33 @@ internal sealed class LogSession
         // First, because a lock of this session can belong to another session as soon as the log has the command.
         End();
         await CloseAsync(calls, Number).ConfigureAwait(false);
+    }
+
+    /// <param name="now">A timestamp of <see cref="SessionContext.Clock"/>.</param>
+    public TimeSpan SilenceAt(long now) => context.Clock.GetElapsedTime(Volatile.Read(ref renewedAt), now);
+
+    /// <summary>Notes that the log has confirmed a command which was sent at this timestamp.</summary>
+    public void Renew(long sentAt)
+    {
+        lock (gate)
+            Volatile.Write(ref renewedAt, Math.Max(renewedAt, sentAt));
+    }
+
+    /// <summary>Ends the session, because the log does not have it any more.</summary>
+    public void OnExpired()
+    {
+        ReportExpiry();
+        End();
+    }
+
+    /// <summary>Ends the session, because it was not renewed in time. The app's callbacks run on this thread.</summary>
+    public void GiveUp()
+    {
+        if (Ended.IsCancellationRequested)
+            return;
+        ReportExpiry();
+        AlarmThreads.CancelHere(ended);
+        _ = CloseAsync();
     }
 
     /// <summary>Returns the number in the result of <see cref="Command.Open"/>.</summary>
@@ -161,7 +186,7 @@ internal sealed class LogSession
     private static TimeSpan IntervalOf(TimeSpan timeout) => TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerSecond, timeout.Ticks / 6));
 
     // A lock of the session may soon belong to another session. The app must stop using the lock before that.
-    private static bool MayHaveEnded(TimeSpan silence, TimeSpan timeout) => silence + (IntervalOf(timeout) * 2) >= timeout;
+    private static TimeSpan MaxSilenceOf(TimeSpan timeout) => timeout - (IntervalOf(timeout) * 2);
 
     private Command.Apply Next(Value payload)
     {
@@ -190,60 +215,18 @@ internal sealed class LogSession
         }
     }
 
-    private void Renew(long sentAt)
-    {
-        lock (gate)
-            renewedAt = Math.Max(renewedAt, sentAt);
-    }
-
-    private void OnAlarm()
-    {
-        if (Ended.IsCancellationRequested)
-            return;
-        var silence = Silence;
-        if (MayHaveEnded(silence, timeout))
-        {
-            ReportExpiry();
-            AlarmThreads.CancelHere(ended);
-            _ = CloseAsync();
-            return;
-        }
-        alarm.Set(IntervalOf(timeout));
-        if (silence >= timeout / 3)
-            _ = RenewAsync(new Command.KeepAlive(Number, Interlocked.Increment(ref nonce)));
-    }
-
     private async Task AwaitEndAsync()
     {
-        using var keepingAlive = alarm;
         using var holding = context.Holdings.Add();
         await using var whenEnding = context.Holdings.Ending.UnsafeRegister(static session => ((LogSession)session!).OnStop(), this)
             .ConfigureAwait(false);
         await using var whenStopped = context.Stopped.UnsafeRegister(static session => ((LogSession)session!).End(), this)
             .ConfigureAwait(false);
         await Task.Delay(Timeout.InfiniteTimeSpan, context.Platform.Time, Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        calls.Keeper.Remove(this);
         // Only the owner may close the session, because it may still use a lock of the session.
         if (isEndedByStop)
             await closing.Task.ConfigureAwait(false);
-    }
-
-    private async Task RenewAsync(Command.KeepAlive signOfLife)
-    {
-        var sentAt = context.Clock.GetTimestamp();
-        try
-        {
-            await calls.SendAsync(signOfLife, Ended).ConfigureAwait(false);
-            Renew(sentAt);
-        }
-        catch (SessionExpiredException)
-        {
-            ReportExpiry();
-            End();
-        }
-        catch (Exception e) when (e is PaxosException or ArgumentException or OperationCanceledException)
-        {
-            // The next sign of life may arrive.
-        }
     }
 
     private void ReportExpiry()
