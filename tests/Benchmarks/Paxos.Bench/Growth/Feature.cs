@@ -11,6 +11,7 @@ internal sealed record Feature(string Group, string Name, int Size, Type Needs, 
     public static readonly IReadOnlyList<Feature> All =
     [
         Of<IRegisterApi>("writes, reads, updates", "writes and reads", 500, RegisterWork.WritesAndReadsAsync),
+        Of<IRegisterApi>("writes, reads, updates", "writes with options", 300, RegisterWork.WritesWithOptionsAsync),
         Of<IRegisterApi>("writes, reads, updates", "updates", 100, RegisterWork.UpdatesAsync),
         Of<IRegisterApi>("transactions, prefix deletes", "transactions", 400, RegisterWork.TransactionsAsync),
         Of<IRegisterApi>("transactions, prefix deletes", "prefix deletes", 1000, RegisterWork.PrefixDeletesAsync),
@@ -35,6 +36,7 @@ internal sealed record Feature(string Group, string Name, int Size, Type Needs, 
         Of<IDecisionApi>("decisions", "decisions", 300, DecisionWork.DecisionsAsync),
         Of<IDecisionApi>("decisions", "waits for decisions", 200, DecisionWork.WaitsAsync),
         Of<IMachineApi>("state machines", "state machines", 500, MachineWork.CallsAsync),
+        Of<MethodApi>("state machines", "sessions of machines", 300, HoldWork.MachineSessionsAsync),
     ];
 
     public bool IsOfferedBy(Via via) => Needs.IsAssignableFrom(via.Api);

@@ -1,3 +1,5 @@
+using Paxos.Actors.Registers;
+
 namespace Paxos.Bench.Growth.Apis;
 
 /// <summary>Ends a lock, a leadership, a session or an ephemeral key.</summary>
@@ -7,6 +9,8 @@ internal delegate Task EndAsync();
 internal interface IRegisterApi
 {
     Task PutAsync(string key);
+
+    Task PutAsync(string key, RegisterOptions options);
 
     Task<int> GetAsync(string key);
 
@@ -35,11 +39,9 @@ internal interface IPageApi
     Task<(int Count, string? Next)> PageAsync(Listing listing, string? after, int limit);
 }
 
-internal interface ISessionApi
+internal interface ISessionApi : IRegisterApi
 {
     Task<(ulong Id, EndAsync Close)> OpenSessionAsync();
-
-    Task PutAsync(string key, ulong session);
 }
 
 internal interface ILockApi

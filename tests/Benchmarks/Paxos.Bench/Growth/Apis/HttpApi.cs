@@ -2,13 +2,22 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
+using Paxos.Actors.Registers;
 
 namespace Paxos.Bench.Growth.Apis;
 
 /// <summary>Calls the routes of <c>paxos node</c>.</summary>
-internal sealed class HttpApi(HttpClient http) : IRegisterApi, IPageApi, ISessionApi, IDecisionApi
+internal sealed class HttpApi(HttpClient http) : IPageApi, ISessionApi, IDecisionApi
 {
     public Task PutAsync(string key) => SendAsync(HttpMethod.Put, $"registers/{key}", "0");
+
+    public Task PutAsync(string key, RegisterOptions options)
+    {
+        (string Name, object? Value)[] all =
+            [("session", options.Session), ("ttl", options.Ttl?.TotalSeconds), ("fence", options.FencingToken)];
+        var query = string.Join('&', all.Where(option => option.Value is not null).Select(option => $"{option.Name}={option.Value}"));
+        return SendAsync(HttpMethod.Put, $"registers/{key}?{query}", "0", ("Idempotency-Key", options.IdempotencyKey));
+    }
 
     public Task<int> GetAsync(string key) => http.GetFromJsonAsync<int>($"registers/{key}");
 
@@ -16,7 +25,7 @@ internal sealed class HttpApi(HttpClient http) : IRegisterApi, IPageApi, ISessio
     {
         using var old = await http.GetAsync($"registers/{key}");
         var next = int.Parse(await old.EnsureSuccessStatusCode().Content.ReadAsStringAsync(), CultureInfo.InvariantCulture) + 1;
-        await SendAsync(HttpMethod.Put, $"registers/{key}", $"{next}", ifMatch: old.Headers.ETag!.Tag);
+        await SendAsync(HttpMethod.Put, $"registers/{key}", $"{next}", ("If-Match", old.Headers.ETag!.Tag));
     }
 
     public Task TransactAsync(IEnumerable<string> keys) => SendAsync(HttpMethod.Post, "transactions", $$"""
@@ -52,8 +61,6 @@ internal sealed class HttpApi(HttpClient http) : IRegisterApi, IPageApi, ISessio
         return (id, () => SendAsync(HttpMethod.Delete, $"sessions/{id}"));
     }
 
-    public Task PutAsync(string key, ulong session) => SendAsync(HttpMethod.Put, $"registers/{key}?session={session}", "0");
-
     public Task<string> DecideAsync(string name, string value) => SendAsync(HttpMethod.Post, $"decisions/{name}", value);
 
     public async Task<string?> ReadDecisionAsync(string name) => await SendAsync(HttpMethod.Get, $"decisions/{name}");
@@ -62,11 +69,11 @@ internal sealed class HttpApi(HttpClient http) : IRegisterApi, IPageApi, ISessio
 
     private async Task<JsonElement> JsonAsync(HttpMethod method, string path) => JsonElement.Parse(await SendAsync(method, path));
 
-    private async Task<string> SendAsync(HttpMethod method, string path, string? body = null, string? ifMatch = null)
+    private async Task<string> SendAsync(HttpMethod method, string path, string? body = null, (string Name, string? Value) header = default)
     {
         using var request = new HttpRequestMessage(method, path) { Content = body is null ? null : new StringContent(body) };
-        if (ifMatch is not null)
-            request.Headers.Add("If-Match", ifMatch);
+        if (header is ({ } name, { } value))
+            request.Headers.Add(name, value);
         using var response = await http.SendAsync(request);
         var text = await response.Content.ReadAsStringAsync();
         return response.IsSuccessStatusCode ? text : throw new InvalidOperationException($"{method} {path} got {text}");

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Paxos.Actors;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Messaging;
+using Paxos.Actors.Registers;
 using Paxos.Coordination.Messaging;
 
 namespace Paxos.Bench.Growth.Apis;
@@ -12,6 +13,8 @@ internal class MessageApi(IPaxos paxos, ActorSystem system) : IRegisterApi, ILoc
     private readonly IActorRef gateway = system.ActorOf(CoordinationGateway.Props(paxos));
 
     public Task PutAsync(string key) => AskAsync<PutSuccess>(new Put<int>(key, 0));
+
+    public Task PutAsync(string key, RegisterOptions options) => AskAsync<PutSuccess>(new Put<int>(key, 0) { Options = options });
 
     public async Task<int> GetAsync(string key) => (await AskAsync<GetSuccess<int>>(new Get<int>(key))).Value;
 

@@ -6,7 +6,7 @@ using Paxos.Coordination;
 namespace Paxos.Bench.Growth.Apis;
 
 /// <summary>Calls the methods of a member or a client.</summary>
-internal sealed class MethodApi(IPaxos paxos) : IRegisterApi, IPageApi, ISessionApi, ILockApi, IDecisionApi, IMachineApi
+internal sealed class MethodApi(IPaxos paxos) : IPageApi, ISessionApi, ILockApi, IDecisionApi, IMachineApi
 {
     /// <summary>Periodic renewals would make a step's cost depend on its duration, so no lock or session is due within a trial.</summary>
     public static readonly LockOptions Lasting = new() { Timeout = TimeSpan.FromHours(1) };
@@ -19,6 +19,8 @@ internal sealed class MethodApi(IPaxos paxos) : IRegisterApi, IPageApi, ISession
         new() { Then = [.. keys.Select(key => RegisterStep.Put(key, Zero))] };
 
     public Task PutAsync(string key) => paxos.Register<int>(key).WriteAsync(0);
+
+    public Task PutAsync(string key, RegisterOptions options) => paxos.Register<int>(key).PutAsync(0, options);
 
     public async Task<int> GetAsync(string key) => (await paxos.Register<int>(key).ReadAsync())!.Value;
 
@@ -48,8 +50,6 @@ internal sealed class MethodApi(IPaxos paxos) : IRegisterApi, IPageApi, ISession
         return (session.Id, EndOf(session));
     }
 
-    public Task PutAsync(string key, ulong session) => paxos.Registers.PutAsync(key, Zero, new() { Session = session });
-
     public async Task<EndAsync> LockAsync(string name) => EndOf(await paxos.Lock(name, Lasting).AcquireAsync());
 
     public async Task<EndAsync> CampaignAsync(string name) => EndOf(await paxos.Election(name, Lasting).CampaignAsync("leader"));
@@ -65,6 +65,8 @@ internal sealed class MethodApi(IPaxos paxos) : IRegisterApi, IPageApi, ISession
     public Task<int> ApplyAsync(string counter) => counters.ApplyAsync(counter);
 
     public Task<int> QueryAsync(string counter) => counters.QueryAsync(counter);
+
+    public async Task<EndAsync> OpenMachineSessionAsync() => EndOf(await counters.OpenSessionAsync(Lasting.Timeout));
 
     public Feed WatchTopic(string counter) => Feed.Of(counters.WatchAsync(counter), change => change.IsReset);
 

@@ -9,9 +9,16 @@ internal static class DecisionWork
 
     public static async Task DecisionsAsync(IDecisionApi api, Trial trial)
     {
-        await trial.GrowingAsync("decide n names", i => api.DecideAsync($"k{i}", Value));
+        await trial.GrowingAsync("decide n names", () => DecideAsync(api, trial, trial.N, i => $"k{i}"));
         await trial.GrowingAsync("read n decisions", async i => Trial.Expect(Value, await api.ReadDecisionAsync($"k{i}")));
-        await trial.FixedAsync("decide beside n decisions", i => api.DecideAsync($"k{i}-more", Value));
+        await trial.FixedAsync("decide beside n decisions", () => DecideAsync(api, trial, Trial.FixedCalls, i => $"k{i}-more"));
+    }
+
+    /// <summary>Decides names, and waits until they are in the store. Otherwise only the small size would read them from memory.</summary>
+    public static async Task DecideAsync(IDecisionApi api, Trial trial, int count, Func<int, string> name)
+    {
+        await Trial.ForEachAsync(count, i => api.DecideAsync(name(i), Value));
+        await Trial.UntilAsync(() => Task.FromResult(!trial.Member.DecisionBoard.Known!.HasWaiting));
     }
 
     public static async Task WaitsAsync(IDecisionApi api, Trial trial)

@@ -21,10 +21,13 @@ internal static class HoldWork
         async key =>
         {
             var (id, close) = await api.OpenSessionAsync();
-            await api.PutAsync(key, id);
+            await api.PutAsync(key, new() { Session = id });
             return close;
         },
         prefix => HasNoKeysAsync(trial, prefix));
+
+    public static Task MachineSessionsAsync(MethodApi api, Trial trial) =>
+        HoldAsync(trial, _ => api.OpenMachineSessionAsync(), _ => Task.FromResult(true));
 
     public static async Task EphemeralKeysAsync(MessageApi api, Trial trial)
     {
@@ -39,8 +42,8 @@ internal static class HoldWork
     public static async Task KeysOfSessionAsync(ISessionApi api, Trial trial)
     {
         var (id, close) = await api.OpenSessionAsync();
-        await trial.GrowingAsync("write n keys", i => api.PutAsync($"k/{i}", id));
-        await trial.FixedAsync("write beside n keys", i => api.PutAsync($"k/{i}-more", id));
+        await trial.GrowingAsync("write n keys", i => api.PutAsync($"k/{i}", new() { Session = id }));
+        await trial.FixedAsync("write beside n keys", i => api.PutAsync($"k/{i}-more", new() { Session = id }));
         await trial.GrowingAsync("close the session", () => close());
         Trial.Expect(true, await HasNoKeysAsync(trial, "k/"));
     }

@@ -24,14 +24,15 @@ internal static class PageWork
 
     public static async Task DecisionsAsync(IPageApi api, Trial trial)
     {
-        await Trial.ForEachAsync(trial.N, i => trial.Member.DecideAsync($"k{i}", "value"));
+        await DecisionWork.DecideAsync(new MethodApi(trial.Member), trial, trial.N, i => $"k{i}");
         await ListAsync(api, trial, Listing.Decisions);
     }
 
     public static async Task SessionsAsync(IPageApi api, Trial trial)
     {
         var owner = new MethodApi(trial.Member);
-        await Trial.ForEachAsync(trial.N, async i => await owner.PutAsync($"k{i}", (await owner.OpenSessionAsync()).Id));
+        await Trial.ForEachAsync(trial.N, async i =>
+            await owner.PutAsync($"k{i}", new() { Session = (await owner.OpenSessionAsync()).Id }));
         await ListAsync(api, trial, Listing.Sessions);
     }
 

@@ -16,6 +16,20 @@ internal static class RegisterWork
         await trial.FixedAsync("read beside n keys", i => api.GetAsync($"k/{i}-more"));
     }
 
+    // The cluster keeps a deadline, a token and an idempotency key for each of these writes.
+    public static async Task WritesWithOptionsAsync(IRegisterApi api, Trial trial)
+    {
+        await trial.GrowingAsync("write n keys", i => PutAsync($"k/{i}"));
+        await trial.FixedAsync("write beside n keys", i => PutAsync($"k/{i}-more"));
+
+        Task PutAsync(string key) => api.PutAsync(key, new()
+        {
+            Ttl = MethodApi.Lasting.Timeout,
+            FencingToken = 1,
+            IdempotencyKey = key,
+        });
+    }
+
     public static async Task UpdatesAsync(IRegisterApi api, Trial trial)
     {
         await trial.FillAsync(trial.N, i => $"k/{i}");
