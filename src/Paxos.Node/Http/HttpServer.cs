@@ -108,7 +108,8 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         }.Map(app);
         if (setup.Registers is { } registers)
         {
-            var watch = new RegisterWatch(registers, HasLeader, setup.LogRules, setup.Time, app.Lifetime.ApplicationStopping);
+            var leaders = new LeaderCheck(decisions, setup.Time);
+            var watch = new RegisterWatch(registers, leaders.HasLeader, setup.LogRules, setup.Time, app.Lifetime.ApplicationStopping);
             new RegisterRoutes(registers, watch).Map(app);
         }
         if (setup.Lists is { } lists)
@@ -123,8 +124,6 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
             new BackupRoute(backup, setup.LastCopy).Map(app);
         if (setup.Activity is { } activity)
             new ActivityRoute(activity).Map(app);
-
-        bool HasLeader() => decisions.Status.Groups.All(group => group.Leader is not null);
     }
 
     private static async Task<IPAddress> ResolveAsync(HostPort listen)

@@ -131,6 +131,24 @@ public sealed class RegisterWatchHttpTests : RegisterServer
     }
 
     [Fact]
+    public async Task Watches_share_one_status_for_all_events_of_a_second()
+    {
+        using var first = await WatchAsync("/v1/registers/color?watch=true", lastEventId: 0);
+        using var second = await WatchAsync("/v1/registers/color?watch=true", lastEventId: 0);
+        Time.Advance(TimeSpan.FromSeconds(1));
+        var before = Decisions.StatusReads;
+
+        for (var i = 0; i < 10; i++)
+        {
+            await WriteAsync("color", $"{i}");
+            Assert.Contains("event: put", await first.EventAsync());
+            Assert.Contains("event: put", await second.EventAsync());
+        }
+
+        Assert.Equal(before + 1, Decisions.StatusReads);
+    }
+
+    [Fact]
     [Trait("Tier", "ci")]
     public async Task A_client_that_goes_ends_its_watch()
     {
