@@ -18,6 +18,7 @@ public sealed class IdleWatchesSpec
     [Theory]
     [InlineData(10)]
     [InlineData(200)]
+    [Trait("Tier", "ci")]
     public Task The_calls_of_an_idle_client_do_not_grow_with_its_watches(int count) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.log.watch-progress = 1h", nodes: 1);
