@@ -19,11 +19,7 @@ internal static class Codecs
 
     /// <summary>Returns the codec with which every call reads and writes a register.</summary>
     /// <param name="own">Null: the default codec. It also reads JSON as people write it, because anybody may store a value.</param>
-    public static ICodec<T> ForRegister<T>(ICodec<T>? own = null) => (own ?? For<T>()) switch
-    {
-        JsonCodec<T> json => (own is null ? new JsonCodec<T>(RegisterJson.Options) : json).InRegister,
-        var other => other,
-    };
+    public static ICodec<T> ForRegister<T>(ICodec<T>? own = null) => (own as JsonCodec<T>)?.InRegister ?? own ?? OfRegister<T>.Default;
 
     /// <summary>
     /// Returns the codec for the results and notifications of a state machine. They arise when the command is written already, so their type
@@ -55,6 +51,13 @@ internal static class Codecs
             if (property.ObjectCreationHandling != JsonObjectCreationHandling.Populate)
                 property.ShouldSerialize = (_, _) => false;
         }
+    }
+
+    // An app may ask for its register before each call. This is a property, so that a failure is not a TypeInitializationException.
+    private static class OfRegister<T>
+    {
+        public static ICodec<T> Default =>
+            field ??= For<T>() is not JsonCodec<T> and var plain ? plain : new JsonCodec<T>(RegisterJson.Options).InRegister;
     }
 
     private sealed class Text : ICodec<string>
