@@ -1,3 +1,6 @@
+// System.IO.Hashing does no I/O.
+#pragma warning disable RS0030
+
 using System.IO.Hashing;
 
 namespace Paxos.Protocol.SingleDecree;
