@@ -49,7 +49,7 @@ public sealed record LogOptions
     /// </summary>
     internal Func<Now, bool>? CanWait { get; init; }
 
-    /// <summary>A follower that can wait learns within this time that an entry is chosen, even if no other entry follows.</summary>
+    /// <summary>The longest time for which a leader holds back the Chosen of a follower that can wait.</summary>
     internal static readonly TimeSpan ChosenWithin = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Writing this many bytes of a snapshot costs about as much as one slot in the log.</summary>

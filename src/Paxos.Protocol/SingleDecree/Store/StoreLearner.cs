@@ -25,7 +25,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     // The rows after this position were asked for before the rows up to it had arrived.
     private Cursor? askedAhead;
 
-    // The last page of names began with a row that this store lacks, and the copy has not caught up since.
+    // A page of names began with a row that this store lacks. Heartbeats ask for values until a page adds no row, or is its source's last.
     private bool lacksRows;
 
     /// <summary>True: a heartbeat makes the learner ask for names, and only a missing row makes it ask for values.</summary>
