@@ -90,7 +90,8 @@ internal sealed class LeaseKeeper
             outcome = answer.Ticket == 0 ? "refused" : answer.Token == 0 ? "queued" : "acquired";
         }
         // Even if a retry was refused, an earlier attempt that got no answer may have acquired the lease.
-        catch (Exception e) when (e is OperationCanceledException || isInDoubt)
+        // A request that was never sent is not withdrawn, because the withdrawal would take the lease.
+        catch (Exception e) when (sentMs is not null && (e is OperationCanceledException || isInDoubt))
         {
             var withdrawal = Platform.Time.Detached(() => WithdrawAsync(command, times.Timeout));
             onWithdrawal?.Invoke(withdrawal);
@@ -249,6 +250,8 @@ internal sealed class LeaseKeeper
         Task<Value> Send()
         {
             onSending?.Invoke();
+            // The caller may have given up just before this turn, and found that nothing was sent.
+            ct.ThrowIfCancellationRequested();
             return calls.ApplyAsync(encoded, key, ct);
         }
     }

@@ -113,6 +113,26 @@ public sealed class LeaseCostSpec
         },
         $"paxos {{ log.max-in-flight = {LeaseKeeper.MaxCallsAtOnce + 100}, client.max-in-flight = {LeaseKeeper.MaxCallsAtOnce + 100} }}");
 
+    [Fact]
+    public Task A_request_that_is_canceled_before_its_turn_does_not_take_the_lock() => RunAsync(
+        isClient: false,
+        async (keeper, calls) =>
+        {
+            var stall = new TaskCompletionSource<Value>();
+            calls.Answer = stall.Task;
+            var ahead = Task.WhenAll(Enumerable.Range(0, LeaseKeeper.MaxCallsAtOnce).Select(i => AcquireAsync(keeper, $"{i}", Long)));
+            using var canceling = new CancellationTokenSource();
+            var late = keeper.AcquireAsync("job", "me", Long, waits: true, "", onWithdrawal: null, canceling.Token);
+            await canceling.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => late);
+
+            calls.Answer = null;
+            stall.SetException(new NotAppliedException(NotAppliedReason.Forbidden, "The spec refuses this call."));
+            await Assert.ThrowsAsync<NotAppliedException>(() => ahead);
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+            Assert.Equal(LeaseKeeper.MaxCallsAtOnce, calls.Commands);
+        });
+
     private static async Task<KeptLease> AcquireAsync(LeaseKeeper keeper, string name, LeaseTimes times, string owner = "me") =>
         (await keeper.AcquireAsync(name, owner, times, waits: true, "", onWithdrawal: null, default))!;
 
@@ -138,6 +158,9 @@ public sealed class LeaseCostSpec
 
         public int RenewalsToRefuse { get; set; }
 
+        /// <summary>The answer to each command. Null: the cluster answers.</summary>
+        public Task<Value>? Answer { get; set; }
+
         public WatchSource? Source => calls.Source;
 
         public SessionContext Sessions => calls.Sessions;
@@ -155,7 +178,7 @@ public sealed class LeaseCostSpec
                 if (RenewalsToRefuse-- > 0)
                     return Task.FromException<Value>(new NotAppliedException(NotAppliedReason.Overloaded, "The spec refuses this call."));
             }
-            return calls.ApplyAsync(command, idempotencyKey, ct, options);
+            return Answer ?? calls.ApplyAsync(command, idempotencyKey, ct, options);
         }
 
         public IAsyncEnumerable<TopicEvent> WatchAsync(
