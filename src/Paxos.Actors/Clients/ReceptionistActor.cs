@@ -304,7 +304,12 @@ internal sealed class ReceptionistActor(
     }
 
     // The client repeats the watch, perhaps at another member.
-    private static WatchMode ModeOf(Proto.WatchNext watch) => new() { IsLocal = watch.IsLocal, Patience = TimeSpan.Zero };
+    private static WatchMode ModeOf(Proto.WatchNext watch) => new()
+    {
+        IsLocal = watch.IsLocal,
+        IsInternal = watch.IsInternal,
+        Patience = TimeSpan.Zero,
+    };
 
     private IRevocable LogToRevoke(string machine, User? user)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Paxos.Actors.Clients;
+using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Wire;
 using Paxos.TestKit.Clusters;
@@ -55,6 +56,28 @@ public sealed class IdleWatchesSpec
         var calls = cluster.Network.Watch<Calls>(calls => calls.Content.Items.Count > 0);
         await VirtualTime.DelayAsync(UntilIdle);
         Assert.Equal((0, 0), (ofWatches.Fired, calls.Fired));
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_internal_watch_gets_progress_only_when_it_falls_behind(bool isClient) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        using var end = new CancellationTokenSource();
+        var store = (ReplicatedRegisters)(isClient ? cluster.StartApp().Registers : cluster["a"].Registers);
+        var watching = store.WatchAsync("k", isPrefix: false, after: null, new WatchMode { IsInternal = true }, end.Token)
+            .Select(next => next.Kind).Take(4).ToListAsync(end.Token).AsTask();
+
+        // After the second write, the watch is still in the newer half of the history.
+        foreach (var key in new[] { "other", "other", "k" })
+        {
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(42));
+            await store.WriteAsync(key, new byte[1]);
+        }
+
+        Assert.Equal("Reset Progress Progress Put", string.Join(' ', await watching));
+        await end.CancelAsync();
     });
 
     [Theory]

@@ -18,7 +18,10 @@ internal readonly record struct WatchMode
     /// <summary>True: a reset has the node's own state, and needs no quorum.</summary>
     public bool IsLocal { get; init; }
 
-    /// <summary>True: the library has opened the watch for itself, so it does not count towards the limits of the app.</summary>
+    /// <summary>
+    /// True: the library has opened the watch for itself. It does not count towards the limits of the app, and gets progress only when
+    /// its position falls behind in the history.
+    /// </summary>
     public bool IsInternal { get; init; }
 
     /// <summary>
@@ -50,6 +53,7 @@ internal sealed class LogWatch<TEvent>(
         {
             ct.ThrowIfCancellationRequested();
             var watcher = create(from);
+            watcher.IsInternal = mode.IsInternal;
             using var ending = group.Ended.Register(() => watcher.End(Ended()));
             using var canceling = ct.Register(watcher.Close);
             try

@@ -16,6 +16,12 @@ internal abstract class Watcher(string topicOrPrefix, bool isPrefix, ulong? afte
     /// <summary>The lowest index of a reset. Null: no read has confirmed one, so the watcher ends if it needs a reset.</summary>
     public ulong? NotBefore { get; set; } = 0;
 
+    /// <inheritdoc cref="WatchMode.IsInternal"/>
+    public bool IsInternal { get; set; }
+
+    /// <summary>The index of the last progress that the watcher has been given. Null: it has had none.</summary>
+    public ulong? LastProgress { get; set; }
+
     /// <summary>Returns false if the watcher has ended already.</summary>
     /// <param name="onClosed">Called on the caller's thread.</param>
     public abstract bool Accept(WatchPins pins, Action onClosed);

@@ -31,6 +31,9 @@ internal sealed record ProgressHere(ulong Index) : INoSerializationVerificationN
 /// <summary>Passes the learner's notifications to the watchers, and keeps the latest ones for watchers that are behind.</summary>
 internal sealed class WatchesActor : UntypedActor, IWithTimers
 {
+    // The most notifications by which an internal watch may lag without progress. It searches them when it resumes.
+    private const int MaxInternalLag = 512;
+
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(200);
 
     private readonly LogSection settings;
@@ -102,9 +105,7 @@ internal sealed class WatchesActor : UntypedActor, IWithTimers
                 break;
             // A restarted learner first applies commands whose notifications the watchers already have.
             case ProgressHere progress when progress.Index >= through:
-                through = progress.Index;
-                foreach (var watcher in watchers.All)
-                    watcher.Progress(through);
+                OnProgress(progress.Index);
                 break;
         }
         audience.HasWatchers = watchers.Count + waiting.Count > 0;
@@ -143,6 +144,21 @@ internal sealed class WatchesActor : UntypedActor, IWithTimers
         history.Trim();
         search.Trim();
         pins.Trim(history.WholeAfter);
+    }
+
+    // An internal watch needs progress only to resume within the history. A process may have one for each of thousands of idle keys.
+    private void OnProgress(ulong index)
+    {
+        through = index;
+        var lag = Math.Min(MaxInternalLag, history.Count / 2);
+        var recent = history.Count > 0 ? history[history.Count - 1 - lag].Index : history.WholeAfter;
+        foreach (var watcher in watchers.All)
+        {
+            if (watcher.IsInternal && watcher.LastProgress >= recent)
+                continue;
+            watcher.LastProgress = index;
+            watcher.Progress(index);
+        }
     }
 
     private void OnWatch(Watcher watcher)
