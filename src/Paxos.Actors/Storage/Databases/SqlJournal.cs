@@ -68,7 +68,6 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
             field.SetValue(this, settings.WithDataOptions(standby.Options));
             bytes = new ByteCheck(options);
         }
-        JournalResequencer.KeepOnThread(this, Context);
         base.PreStart();
     }
 

@@ -34,7 +34,6 @@ internal abstract class BatchingJournal<TStore> : AsyncWriteJournal
         self = Self;
         rows = new JournalRows(((ExtendedActorSystem)Context.System).Serialization, Platform);
         this.settings = settings;
-        JournalResequencer.KeepOnThread(this, Context);
     }
 
     /// <summary>The path of the plugin's section, because Akka names the actor after it.</summary>

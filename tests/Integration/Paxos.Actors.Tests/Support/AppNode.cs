@@ -13,8 +13,6 @@ namespace Paxos.Actors.Tests;
 /// </summary>
 internal sealed class AppNode(ActorSystem system) : IAsyncDisposable
 {
-    public ActorSystem System => system;
-
     public PaxosExtension Paxos => PaxosExtension.For(system);
 
     public IReadOnlyList<string> Notices => Paxos.Status.Notices;
