@@ -7,7 +7,7 @@ require ss iproute2
 # The payload of all connections between nodes. Both ends of such a connection belong to nodes on this machine.
 sent_bytes() {
   ss -tinOHp | grep -E "pid=($(IFS='|'; echo "${pids[*]}"))," | awk '
-    match($0, /bytes_sent:[0-9]+/) { sent[$4] = substr($0, RSTART + 11, RLENGTH - 11); peer[$4] = $5 }
+    match($0, /bytes_sent:[0-9]+/) { sent[$4, $5] = substr($0, RSTART + 11, RLENGTH - 11); peer[$4, $5] = $5 SUBSEP $4 }
     END { for (end in sent) if (peer[end] in sent) sum += sent[end]; printf "%.0f", sum; exit !sum }' \
     || fail "ss shows no bytes_sent for the connections between the nodes."
 }
