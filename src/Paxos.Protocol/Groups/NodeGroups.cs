@@ -8,7 +8,8 @@ namespace Paxos.Protocol.Groups;
 internal sealed record GroupStart(GroupId Group, Configuration First, uint FirstEpoch, Configuration Current, bool IsKnown) : Effect.Told
 {
     /// <summary>Returns false if this node would begin the group with a smaller quorum than the cluster has by now.</summary>
-    public bool MayCampaign(bool hasEntries, Configuration newest) => IsKnown || hasEntries || First.Rule.Phase2 >= newest.Rule.Phase2;
+    public bool MayCampaign(bool hasEntries, Configuration newest) =>
+        IsKnown || hasEntries || !First.Rule.ChoosesWithFewerVotesThan(newest.Rule);
 }
 
 /// <summary>The roster confirms the start of an open group.</summary>

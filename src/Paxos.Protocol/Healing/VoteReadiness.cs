@@ -41,11 +41,9 @@ internal sealed class VoteReadiness(Member self, HealingPolicy? policy)
         if (!hasStoodBy && (spares.Count < policy.MaxLearners || current.Voters.Length < policy.Voters))
             return false;
         // While a voter is missing, a learner stops the orchestrator. Without one, this node must.
-        var heard = current.Voters.Count(voter => isHeard(voter));
-        return heard == current.Voters.Length || MayLoseOne(current, heard) || spares.Exists(isHeard);
+        var heard = Quorum.Of(current, voter => isHeard(voter));
+        return heard.IsEveryVoter || heard.SurvivesOneLoss || spares.Exists(isHeard);
     }
-
-    private static bool MayLoseOne(Configuration current, int heard) => heard > Math.Max(current.Rule.Phase1, current.Rule.Phase2);
 
     private string? WhyVoteIsPartial(
         Configuration current, IEnumerable<(GroupId Id, Configuration? InForce)> groups, uint openEpoch, Predicate<Member> isHeard)
@@ -69,11 +67,11 @@ internal sealed class VoteReadiness(Member self, HealingPolicy? policy)
         if (policy is null || policy.FixedLearners.Contains(self.Id))
             return null;
         var spares = current.Learners.Where(learner => isHeard(learner) && !policy.FixedLearners.Contains(learner.Id)).ToList();
-        var heard = current.Voters.Count(voter => isHeard(voter));
+        var heard = Quorum.Of(current, voter => isHeard(voter));
         // One learner is enough to stop an orchestrator, so the others go on serving.
-        if (MayLoseOne(current, heard) || (wasSpare && spares[0] != self))
+        if (heard.SurvivesOneLoss || (wasSpare && spares[0] != self))
             return null;
-        if (heard < current.Voters.Length || !current.Joining.IsEmpty)
+        if (!heard.IsEveryVoter || !current.Joining.IsEmpty)
             return "A voter is missing, and the cluster cannot lose another one. This learner serves, but is not ready until that ends.";
         var grows = current.Voters.Length < policy.Voters && spares.Count >= HealingPlan.SparesToGrow(current.Voters.Length);
         return grows && !current.Healing.IsPaused ? "This learner waits until self-healing has added voters." : null;

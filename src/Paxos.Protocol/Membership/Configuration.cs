@@ -248,18 +248,9 @@ public sealed class Configuration : IEquatable<Configuration>
         members.RemoveAll(member => member.Id == node);
 
     /// <summary>Returns true if the node hears enough voters for a quorum of each phase. A voter counts itself.</summary>
-    public bool IsQuorumHeard(NodeId who, Predicate<NodeId> hears)
-    {
-        var count = 0;
-        foreach (var voter in Voters.AsSpan())
-        {
-            if (voter.Id == who || hears(voter.Id))
-                count++;
-        }
-        return count >= Math.Max(Rule.Phase1, Rule.Phase2);
-    }
+    public bool IsQuorumHeard(NodeId who, Predicate<NodeId> hears) => Quorum.HeardBy(who, this, hears).CompletesBothPhases;
 
-    public bool HasQuorum(Func<Member, bool> holds) => Voters.Count(holds) >= Math.Max(Rule.Phase1, Rule.Phase2);
+    public bool HasQuorum(Func<Member, bool> holds) => Quorum.Of(this, holds).CompletesBothPhases;
 
     public int IndexOfVoter(NodeId node)
     {

@@ -100,6 +100,6 @@ internal sealed class KnownMembers(Member self)
             return false;
         if (theirs.IndexOfVoter(from.Id) >= 0)
             removedBy.Add(from.Id);
-        return theirs.Voters.Count(voter => removedBy.Contains(voter.Id)) > theirs.Voters.Length / 2;
+        return Quorum.Of(theirs, voter => removedBy.Contains(voter.Id)).IsMajority;
     }
 }

@@ -113,10 +113,10 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
             idle.OnIdle(node, accepted.Slot);
         else
             Wake(node, effects);
-        if (slots.On(node, accepted, group.Configuration) is { } complete)
+        if (slots.On(node, accepted) is { } complete)
             own.Answers.Add(complete.Request, now);
         var before = chosenThrough;
-        while (slots.TakeChosen(group.Configuration) is { } chosen)
+        while (slots.TakeChosen() is { } chosen)
         {
             chosenThrough = chosen.Slot;
             own.Retries = 0;
@@ -166,7 +166,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
     public void On(NodeId from, Confirmed confirmed, Now now, Effects effects)
     {
         isOwnAcceptorSilent &= from != self;
-        reads.Confirm(from, confirmed.Round, group.Configuration, effects);
+        reads.Confirm(from, confirmed.Round, effects);
         StartReads(now, effects);
     }
 

@@ -23,11 +23,11 @@ internal sealed class Preparation(ulong from, Configuration configuration, Answe
 
     public AdoptedEntries Adopted { get; } = new(from);
 
-    public bool IsComplete => promised.Count >= configuration.Rule.Phase1;
+    public bool IsComplete => promised.CompletesPhase1;
 
     /// <summary>The last slot that the quorum knows to be chosen, and the voter that knows it.</summary>
     public (ulong Through, NodeId Voter) Chosen =>
-        untrimmed.Count >= configuration.Rule.Phase1 ? (knownToUntrimmed.Through, knownToUntrimmed.Voter) : (known.Through, known.Voter);
+        untrimmed.CompletesPhase1 ? (knownToUntrimmed.Through, knownToUntrimmed.Voter) : (known.Through, known.Voter);
 
     public void Begin(Now now)
     {

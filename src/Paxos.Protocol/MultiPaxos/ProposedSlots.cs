@@ -15,13 +15,13 @@ internal sealed class ProposedSlots
         slots.Enqueue(new ProposedSlot(slot, entry, new Quorum(configuration), request));
 
     /// <summary>Counts a vote. Returns the slot if it now has a quorum, otherwise null.</summary>
-    public ProposedSlot? On(NodeId from, Accepted accepted, Configuration configuration)
+    public ProposedSlot? On(NodeId from, Accepted accepted)
     {
         foreach (var proposed in slots)
         {
             if (proposed.Slot < accepted.Slot)
                 continue;
-            return proposed.Slot == accepted.Slot && proposed.Accepted.Add(from) && proposed.Accepted.Count == configuration.Rule.Phase2
+            return proposed.Slot == accepted.Slot && proposed.Accepted.Add(from) && proposed.Accepted.HasJustCompletedPhase2
                 ? proposed
                 : null;
         }
@@ -29,8 +29,7 @@ internal sealed class ProposedSlots
     }
 
     /// <summary>Takes the first slot if a quorum has accepted it. Later slots must wait for it.</summary>
-    public ProposedSlot? TakeChosen(Configuration configuration) =>
-        slots.TryPeek(out var oldest) && oldest.Accepted.Count >= configuration.Rule.Phase2 ? slots.Dequeue() : null;
+    public ProposedSlot? TakeChosen() => slots.TryPeek(out var oldest) && oldest.Accepted.CompletesPhase2 ? slots.Dequeue() : null;
 
     public Queue<ProposedSlot>.Enumerator GetEnumerator() => slots.GetEnumerator();
 

@@ -12,7 +12,7 @@ internal sealed class Candidacy(ulong term, bool isPreVote, Configuration config
     public bool IsPreVote => isPreVote;
 
     /// <summary>Returns true if a majority has now voted for this server.</summary>
-    public bool Add(NodeId voter) => votes.Add(voter) && votes.Count == configuration.Rule.Phase1;
+    public bool Add(NodeId voter) => votes.Add(voter) && votes.HasJustCompletedPhase1;
 
     public void Write(CanonicalWriter writer)
     {

@@ -105,7 +105,7 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
         {
             if (!context.IsReadShort)
                 AskToConfirm(effects);
-            reads.Confirm(self, reads.Round, group.Configuration, effects);
+            reads.Confirm(self, reads.Round, effects);
             context.Retry.Start(effects);
         }
         PaceWaiting(now, effects);
@@ -113,7 +113,7 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
 
     public void On(NodeId from, HeartbeatAnswer answer, Now now, Effects effects)
     {
-        reads.Confirm(from, answer.Round, group.Configuration, effects);
+        reads.Confirm(from, answer.Round, effects);
         StartReads(now, effects);
     }
 

@@ -30,8 +30,7 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
             Span<ulong> held = stackalloc ulong[voters.Length];
             for (var i = 0; i < voters.Length; i++)
                 held[i] = voters[i].Id == self ? durableThrough : followers[voters[i].Id].Match;
-            held.Sort();
-            var through = held[(voters.Length - 1) / 2];
+            var through = Quorum.ReachedByMajority(held);
             return through > log.Committed && log.TermAt(through) == term ? through : log.Committed;
         }
     }

@@ -19,8 +19,7 @@ internal static class DecisionHandover
         if (next.VoterEpoch == current.VoterEpoch && next.Joining.All(current.Joining.Contains))
             return null;
         // Each new voter copies from enough old voters to meet every quorum, see Epochs.
-        var sources = current.Voters.Length - Math.Min(current.Rule.Phase1, current.Rule.Phase2) + 1;
-        if (current.Voters.Count(IsFit) < sources && ObstacleIn(current) is { } ofSource)
+        if (!Quorum.Of(current, IsFit).MeetsEveryQuorum && ObstacleIn(current) is { } ofSource)
             return ofSource;
         if (!next.HasQuorum(IsFit) && ObstacleIn(next) is { } ofReceiver)
             return ofReceiver;
@@ -43,5 +42,5 @@ internal static class DecisionHandover
     /// <summary>Returns true if decisions may work now, but one more full voter could leave no quorum with room.</summary>
     public static bool NeedsRoomOfNextVoter(Configuration current, Func<Member, StoreCondition?> conditionOf) =>
         current.HasQuorum(voter => conditionOf(voter) is not { HasRoom: false })
-        && current.Voters.Count(voter => conditionOf(voter) is { HasRoom: true }) <= (current.Voters.Length + 1) / 2;
+        && !Quorum.Of(current, voter => conditionOf(voter) is { HasRoom: true }).IsMajorityWithAnotherVoter;
 }

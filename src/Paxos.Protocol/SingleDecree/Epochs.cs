@@ -272,9 +272,7 @@ internal sealed class Epochs
             quorum.Add(source.Member.Id);
             wasOpen |= source.OpenEpoch == preceding.VoterEpoch;
         }
-        var (phase1, phase2) = preceding.Rule;
-        var most = preceding.Voters.Length - Math.Min(phase1, phase2) + 1;
-        return wasOpen && quorum.Count >= most;
+        return wasOpen && quorum.MeetsEveryQuorum;
     }
 
     public void OnRetry(Effects effects)

@@ -90,7 +90,7 @@ internal sealed class Proposer(NodeId self, Configuration configuration, Rounds 
         if (!answered.Add(from))
             return;
         Adopt(promise.Accepted);
-        if (answered.Count < configuration.Rule.Phase1)
+        if (!answered.CompletesPhase1)
             return;
         // This is the core of Paxos. If a value was chosen at a lower ballot, an acceptor of this quorum has accepted it, and it is the
         // value of the highest reported proposal. The proposer may propose its own value only if the quorum has accepted nothing.
@@ -102,7 +102,7 @@ internal sealed class Proposer(NodeId self, Configuration configuration, Rounds 
 
     private void OnAccepted(NodeId from, Effects effects)
     {
-        if (answered.Add(from) && answered.Count == configuration.Rule.Phase2)
+        if (answered.Add(from) && answered.HasJustCompletedPhase2)
             FinishChosen(adopted!.Value.Value, effects);
     }
 
@@ -114,11 +114,11 @@ internal sealed class Proposer(NodeId self, Configuration configuration, Rounds 
         Adopt(report.Accepted);
         // A proposal of an earlier epoch was copied to the new voters, and copies do not count as votes.
         var isOfNow = adopted is { } highest && Epoch.Of(highest.Ballot) == configuration.VoterEpoch;
-        if (unanimous && isOfNow && adopted is { } proposal && answered.Count >= configuration.Rule.Phase2)
+        if (unanimous && isOfNow && adopted is { } proposal && answered.CompletesPhase2)
             FinishChosen(proposal.Value, effects);
-        else if (answered.Count >= configuration.Rule.Phase1 && adopted is null)
+        else if (answered.CompletesPhase1 && adopted is null)
             FinishUndecided(effects);
-        else if (answered.Count >= configuration.Rule.Phase1)
+        else if (answered.CompletesPhase1)
             Prepare(effects);
     }
 

@@ -21,7 +21,7 @@ public sealed class Invariants(Configuration configuration)
     private readonly Dictionary<NodeId, Ballot> promises = [];
     private readonly Dictionary<NodeId, Ballot> journaledPromises = [];
     private readonly Dictionary<Ballot, Value> accepted = [];
-    private readonly Dictionary<Ballot, Quorum> acceptors = [];
+    private readonly Dictionary<Ballot, HashSet<NodeId>> acceptors = [];
     private readonly Dictionary<(NodeId Node, Ballot Ballot), Value> copies = [];
     private readonly Dictionary<NodeId, bool> readsBegunTooLate = [];
     private readonly List<(NodeId Node, Accept Accept)> accepts = [];
@@ -166,10 +166,10 @@ public sealed class Invariants(Configuration configuration)
     private void Count(NodeId node, Ballot ballot, Value value)
     {
         var inForce = configurations[(int)Epoch.Of(ballot) - 1];
-        var quorum = acceptors.GetValueOrDefault(ballot, new Quorum(inForce));
-        var complete = quorum.Add(node) && quorum.Count == inForce.Rule.Phase2;
-        acceptors[ballot] = quorum;
-        if (!complete)
+        // Not the core's Quorum, because a bug in it would then hide itself.
+        if (!acceptors.TryGetValue(ballot, out var voters))
+            acceptors[ballot] = voters = [];
+        if (inForce.IndexOfVoter(node) < 0 || !voters.Add(node) || voters.Count != inForce.Rule.Phase2)
             return;
         var proposal = new Proposal(ballot, value);
         chosen.Add(proposal);

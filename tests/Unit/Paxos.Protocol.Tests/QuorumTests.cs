@@ -64,6 +64,52 @@ public sealed class QuorumTests
         }
     }
 
+    [Theory]
+    [InlineData(1, 1, 1)]
+    [InlineData(3, 2, 2)]
+    [InlineData(4, 3, 3)]
+    [InlineData(4, 3, 2)]
+    [InlineData(5, 3, 3)]
+    [InlineData(5, 4, 2)]
+    [InlineData(5, 2, 4)]
+    public void Each_question_has_the_answer_that_its_definition_gives(int voters, int phase1, int phase2)
+    {
+        var members = Enumerable.Range(0, voters).Select(i => Three.Member(new NodeId($"n{i}"))).ToArray();
+        var configuration = new Configuration(1, members, [], new QuorumRule(phase1, phase2));
+        Quorum First(int count) => Quorum.Of(configuration, members.Take(count).Contains);
+
+        for (var count = 0; count <= voters; count++)
+        {
+            var (quorum, oneLess, others) = (First(count), First(count - 1), First(voters - count));
+            Assert.Equal(count >= phase1, quorum.CompletesPhase1);
+            Assert.Equal(count >= phase2, quorum.CompletesPhase2);
+            Assert.Equal(count >= phase1 && count >= phase2, quorum.CompletesBothPhases);
+            Assert.Equal(quorum.CompletesPhase1 && !oneLess.CompletesPhase1, quorum.HasJustCompletedPhase1);
+            Assert.Equal(quorum.CompletesPhase2 && !oneLess.CompletesPhase2, quorum.HasJustCompletedPhase2);
+            Assert.Equal(oneLess.CompletesBothPhases, quorum.SurvivesOneLoss);
+            Assert.Equal(AlwaysMeet(count, phase1, voters) && AlwaysMeet(count, phase2, voters), quorum.MeetsEveryQuorum);
+            Assert.Equal(count > others.Count, quorum.IsMajority);
+            Assert.Equal(count > others.Count + 1, quorum.IsMajorityWithAnotherVoter);
+            Assert.Equal(others.Count == 0, quorum.IsEveryVoter);
+        }
+    }
+
+    [Theory]
+    [InlineData(7UL, 7UL)]
+    [InlineData(3UL, 7UL, 3UL)]
+    [InlineData(5UL, 9UL, 1UL, 5UL)]
+    [InlineData(4UL, 9UL, 1UL, 5UL, 4UL)]
+    [InlineData(5UL, 9UL, 1UL, 5UL, 4UL, 9UL)]
+    public void A_slot_is_reached_if_more_than_half_of_the_voters_have_it(ulong reached, params ulong[] slots) =>
+        Assert.Equal(reached, Quorum.ReachedByMajority(slots));
+
+    [Theory]
+    [InlineData(0UL)]
+    [InlineData(30UL, 30UL)]
+    [InlineData(30UL, 80UL, 0UL, 30UL)]
+    public void Phase_2_waits_for_the_slowest_voter_of_the_fastest_quorum(ulong expectedMs, params ulong[] roundTripsMs) =>
+        Assert.Equal(expectedMs, Quorum.Phase2RoundTripMs(Three.Voters, roundTripsMs));
+
     [Fact]
     public void A_configuration_refuses_a_rule_under_which_two_values_could_be_chosen() =>
         Assert.Throws<ArgumentException>(() => new Configuration(1, Three.Voters.Voters, [], new QuorumRule(2, 1)));

@@ -118,7 +118,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
         {
             if (!rooms.TryGetValue(self, out var own) || admittedBytes - own.AdmittedBytes >= MeasureAfterBytes)
                 Measure(log);
-            var (full, withRoom) = ((NodeId?)null, 0);
+            var (full, withRoom) = ((NodeId?)null, new Quorum(configuration));
             foreach (var (id, _) in configuration.Voters.AsSpan())
             {
                 if (id != self && !isUp(id))
@@ -126,9 +126,9 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
                 if (rooms.TryGetValue(id, out var room) && room.Bytes <= Math.Max(pendingBytes, admittedBytes - room.AdmittedBytes))
                     full ??= id;
                 else
-                    withRoom++;
+                    withRoom.Add(id);
             }
-            if (full is not null && withRoom < Math.Max(configuration.Rule.Phase1, configuration.Rule.Phase2))
+            if (full is not null && !withRoom.CompletesBothPhases)
                 return full;
             admittedBytes += bytes;
             return null;

@@ -173,7 +173,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
             if (voter == self || Peers.HasRecentHeartbeat(voter.Id))
                 quorum.Add(voter.Id);
         }
-        return quorum.Count >= Math.Max(configuration.Rule.Phase1, configuration.Rule.Phase2);
+        return quorum.CompletesBothPhases;
     }
 
     /// <param name="Lineage">Known once the node has run.</param>

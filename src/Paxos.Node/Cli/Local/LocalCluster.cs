@@ -1,4 +1,5 @@
 using Paxos.Node.Client;
+using Paxos.Protocol;
 
 namespace Paxos.Node.Local;
 
@@ -62,7 +63,7 @@ internal sealed class LocalCluster(LocalPlan plan, TextWriter output, TextWriter
                 waiting.Remove(child);
             }
         }
-        if (ready.Count < plan.Majority)
+        if (!Quorum.IsMajorityOf(ready.Count, plan.Nodes.Count))
             return Failed(children.First(child => !ready.Contains(child)), "does not take part in the cluster, and the other nodes are not a majority", ExitCode.Refused);
         Announce([.. children.Where(ready.Contains)]);
         return ExitCode.Done;

@@ -42,8 +42,6 @@ internal sealed record LocalPlan(IReadOnlyList<LocalNode> Nodes)
     /// <summary>Null: the default.</summary>
     public string? Protocol { get; init; }
 
-    public int Majority => (Nodes.Count / 2) + 1;
-
     /// <summary>The environment variables that the nodes do not inherit.</summary>
     public IReadOnlyList<string> HiddenVariables { get; init; } = [];
 

@@ -9,6 +9,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
+using Paxos.Protocol;
 using Paxos.Remoting;
 using Paxos.ZooKeeper;
 
@@ -110,7 +111,8 @@ internal sealed class NodeConfiguration
             if (voters == 1)
                 return "1 voter: when this node is down nothing can be decided, and its disk has the only copy. Three voters survive the loss of one.";
             return voters % 2 == 0
-                ? $"{voters} voters survive the loss of {(voters / 2) - 1}, no more than {voters - 1} would. Use {voters - 1} or {voters + 1}."
+                ? $"{voters} voters survive the loss of {Quorum.LossesSurvivedBy(voters)}, no more than {voters - 1} would. "
+                    + $"Use {voters - 1} or {voters + 1}."
                 : null;
         }
     }

@@ -23,7 +23,7 @@ internal sealed class GroupView(NodeId self, Configuration configuration)
         if (Connectivity.Distant.IsEmpty)
             return 0;
         var trips = Configuration.Voters.Where(voter => Hears(voter.Id)).Select(voter => Connectivity.RoundTripMs(voter.Id));
-        return trips.Order().Take(Configuration.Rule.Phase2).LastOrDefault();
+        return Quorum.Phase2RoundTripMs(Configuration, trips);
     }
 
     public bool Hears(NodeId node) => node == self || Connectivity.Hears(node);

@@ -41,7 +41,7 @@ internal sealed class LeaderContext(NodeId self, Configuration configuration, Lo
         var (toQuorum, toLeader) = (Group.QuorumRoundTripMs(), view.RoundTripMs(leader));
         Slots.RoundTripMs = Reads.Pacing.RoundTripMs = toQuorum;
         var isWorthIt = toLeader > 0 || (options.HasShortReads && leader != self && leader != default);
-        var vouches = isWorthIt && members.Rule.Phase2 <= 2 && members.IndexOfVoter(self) >= 0;
+        var vouches = isWorthIt && members.Rule.TwoVotersSuffice && members.IndexOfVoter(self) >= 0;
         // The leader's distance to a quorum is unknown here, and this node's own is the best guess.
         var next = new ReadRoute(vouches ? toLeader : toLeader + toQuorum, vouches);
         if (next != route)

@@ -30,13 +30,13 @@ internal sealed class ProgressTracker
     {
         if (through == 0)
             return true;
-        var count = 0;
+        var holders = new Quorum(configuration);
         foreach (var voter in configuration.Voters.AsSpan())
         {
             if (current.Names(voter) && Holds(voter.Id, through))
-                count++;
+                holders.Add(voter.Id);
         }
-        return count >= configuration.Rule.Phase2;
+        return holders.CompletesPhase2;
     }
 
     public ImmutableArray<NodeId> Lacking(Configuration configuration, ulong through, Configuration current) =>

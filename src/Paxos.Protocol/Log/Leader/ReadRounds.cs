@@ -49,7 +49,7 @@ internal sealed class ReadRounds
         foreach (var read in started[^1].Reads)
         {
             var quorum = new Quorum(configuration);
-            if (!read.IsVouched || !quorum.Add(voter) || !quorum.Add(read.From) || quorum.Count < configuration.Rule.Phase2)
+            if (!read.IsVouched || !quorum.Add(voter) || !quorum.Add(read.From) || !quorum.CompletesPhase2)
                 return false;
         }
         return true;
@@ -58,17 +58,17 @@ internal sealed class ReadRounds
     public bool IsConfirmedBy(NodeId voter) => started[^1].Confirmed.Contains(voter);
 
     /// <summary>A voter confirms the leader in a round, and so in the earlier ones. The reads that have a quorum are answered.</summary>
-    public void Confirm(NodeId voter, ulong confirmedRound, Configuration configuration, Effects effects)
+    public void Confirm(NodeId voter, ulong confirmedRound, Effects effects)
     {
         foreach (var round in started)
         {
             if (round.Number <= confirmedRound && confirmedRound <= lastRound && round.Confirmed.Add(voter))
-                Answer(round, configuration, effects);
+                Answer(round, effects);
         }
         started.RemoveAll(static round => round.Reads.Count == 0);
     }
 
-    private static void Answer(Started round, Configuration configuration, Effects effects)
+    private static void Answer(Started round, Effects effects)
     {
         var unanswered = 0;
         for (var i = 0; i < round.Reads.Count; i++)
@@ -76,7 +76,7 @@ internal sealed class ReadRounds
             var (read, quorum) = (round.Reads[i], round.Confirmed);
             if (read.IsVouched)
                 quorum.Add(read.From);
-            if (quorum.Count >= configuration.Rule.Phase2)
+            if (quorum.CompletesPhase2)
                 effects.SendNow(read.From, new ReadConfirmed(read.Id, round.Mark));
             else
                 round.Reads[unanswered++] = read;

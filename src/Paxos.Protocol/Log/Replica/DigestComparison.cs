@@ -172,28 +172,43 @@ internal sealed class DigestComparison(NodeId self)
         if (hasDiverged || replica.RecentDigestAt(slot) is not { } own || !heard.TryGetValue(slot, out var digests))
             return;
         Compare(slot, own, digests, replica, configuration, effects);
-        var spoke = 0;
-        var agree = 0;
-        var votes = new SortedDictionary<ulong, int>();
-        foreach (var voter in configuration.Voters.AsSpan())
-        {
-            if (voter.Id != self && !digests.ContainsKey(voter.Id))
-                continue;
-            var digest = voter.Id == self ? own : digests[voter.Id].Digest;
-            spoke++;
-            votes[digest] = votes.GetValueOrDefault(digest) + 1;
-            agree = Math.Max(agree, votes[digest]);
-        }
-        var majority = configuration.Voters.Length / 2 + 1;
-        var isWithMost = votes.GetValueOrDefault(own) >= majority;
+        var isWithMost = VotersWith(own).IsMajority;
         if (isWithMost)
             AgreedSlot = Math.Max(AgreedSlot, slot);
-        if (isWithMost && slot > ConfirmedSlot && configuration.Voters.Count(Confirms) >= majority)
+        if (isWithMost && slot > ConfirmedSlot && Quorum.Of(configuration, Confirms).IsMajority)
             ConfirmedSlot = slot;
-        if (isWithMost || (agree < majority && spoke < configuration.Voters.Length))
+        if (isWithMost || !IsDecided())
             return;
         hasDiverged = true;
         effects.Tell(new Diverged(slot, own, digests.Select(said => (said.Key, said.Value.Digest)).ToImmutableArray()));
+
+        ulong? DigestOf(Member voter) => voter.Id == self ? own : digests.TryGetValue(voter.Id, out var theirs) ? theirs.Digest : null;
+
+        Quorum VotersWith(ulong digest)
+        {
+            var alike = new Quorum(configuration);
+            foreach (var voter in configuration.Voters.AsSpan())
+            {
+                if (DigestOf(voter) == digest)
+                    alike.Add(voter.Id);
+            }
+            return alike;
+        }
+
+        // A majority agrees on a digest, or all voters have spoken.
+        bool IsDecided()
+        {
+            var spoke = new Quorum(configuration);
+            foreach (var voter in configuration.Voters.AsSpan())
+            {
+                if (DigestOf(voter) is not { } digest)
+                    continue;
+                if (VotersWith(digest).IsMajority)
+                    return true;
+                spoke.Add(voter.Id);
+            }
+            return spoke.IsEveryVoter;
+        }
 
         bool Confirms(Member voter) => voter.Id == self || (digests.TryGetValue(voter.Id, out var theirs) && theirs.Digest == own
             && (theirs.StateHash is not { } hash || (replica.StateHashAt(slot) ?? hash) == hash));

@@ -12,7 +12,7 @@ internal sealed class Retirer(StoreRange request, Configuration configuration)
 
     public RetiredRange Range => request.Range;
 
-    public bool HasQuorum => configuration.Voters.Count(voter => Counts(voter.Id)) >= configuration.Rule.Phase2;
+    public bool HasQuorum => Quorum.Of(configuration, voter => Counts(voter.Id)).CompletesPhase2;
 
     /// <summary>The members whose answer is missing, or does not count in this epoch.</summary>
     public IEnumerable<NodeId> Silent =>

@@ -49,7 +49,7 @@ public sealed class ReadRoundsTests
     private string[] Confirm(NodeId voter, ulong round)
     {
         var effects = new Effects();
-        reads.Confirm(voter, round, Members, effects);
+        reads.Confirm(voter, round, effects);
         return [.. effects.Cast<Effect.Send>().Select(send => send.Message.ToString())];
     }
 }

@@ -65,7 +65,7 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
             rangesThrough[delivery.From] = answer.MoreRangesAfter;
             Ask(delivery.From);
         }
-        if (configuration.Voters.Length - silent.Count < configuration.Rule.Phase1)
+        if (!Quorum.Of(configuration, voter => !silent.Contains(voter.Id)).CompletesPhase1)
             return;
         request.Done.TrySetResult(new FoundNames(names, retired));
         Context.Stop(Self);
