@@ -14,8 +14,8 @@ namespace Paxos.Actors.Log;
 /// </summary>
 /// <remarks>
 /// <para>
-/// The majority is counted in two places. <see cref="Preparation"/> counts the promises of phase 1, and <see cref="ProposedSlots"/> counts
-/// the votes of phase 2 for each slot. They compare the count with the <see cref="QuorumRule"/>, which is a majority by default.
+/// <see cref="Quorum"/> counts the majority. <see cref="Preparation"/> has one for the promises of phase 1, and <see cref="ProposedSlots"/>
+/// has one for the votes of phase 2 in each slot.
 /// </para>
 /// <para>
 /// Takes: the clients' commands in a <see cref="Submit"/>, the acceptors' <see cref="Promise"/>, <see cref="Accepted"/> and

@@ -9,7 +9,7 @@ namespace Paxos.Actors.SingleDecree;
 
 /// <summary>
 /// The proposer of a node, a persistent actor. For each attempt at a decision it runs a <see cref="Proposer"/>, which sends Prepare and
-/// Accept, and counts the majority.
+/// Accept, and counts the majority with a <see cref="Quorum"/>.
 /// </summary>
 /// <remarks>
 /// <para>Takes: a <see cref="Call"/> from this node, the acceptors' Promise, Accepted, Nack, Report and Retired, and any Chosen.</para>

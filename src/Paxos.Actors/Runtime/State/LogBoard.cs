@@ -25,7 +25,7 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     /// <remarks>A stale value admits or refuses a call a moment too long. The leader checks each command again.</remarks>
     public GroupState State => opening.State;
 
-    /// <summary>LogLearnerActor writes it after each step.</summary>
+    /// <summary>The learner's LearnerOutput writes it after each step.</summary>
     /// <remarks>
     /// The log has reached each value that was ever published, although a learner that restarts publishes lower ones again. So a stale
     /// value is never ahead of the log. The node then seems to lag, and an early time of the log only makes a retry more careful.

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Event;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -7,7 +8,7 @@ namespace Paxos.Actors.Log;
 /// <summary>
 /// Has a learner trim its log early if the logs of the node need too much memory, and keeps the entries for nodes that get a snapshot.
 /// </summary>
-internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAdapter logger)
+internal sealed class LogCompaction(LogContext log, Learner learner, ITimerScheduler timers, ILoggingAdapter logger)
 {
     private const int MaxPauseSeconds = 16;
 
@@ -22,8 +23,8 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
     private ulong discardThrough;
     private string discarded = "";
 
-    /// <summary>When the host must call <see cref="Check"/>, because a snapshot has failed or a node may be gone. Null: never.</summary>
-    public TimeSpan? CheckAfter => hasFailed ? TimeSpan.FromSeconds(Math.Min(failures, MaxPauseSeconds))
+    // A check is due if a snapshot has failed, or if a node that gets one may be gone.
+    private TimeSpan? CheckAfter => hasFailed ? TimeSpan.FromSeconds(Math.Min(failures, MaxPauseSeconds))
         : retention.IsActive ? TimeSpan.FromSeconds(MaxPauseSeconds)
         : null;
 
@@ -49,6 +50,13 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
     /// <summary>Compacts the log through an applied slot, as soon as a snapshot covers it.</summary>
     /// <param name="what">Names the entries in the log.</param>
     public void DiscardThrough(ulong slot, string what) => (discardThrough, discarded) = (slot, what);
+
+    /// <summary>Call this after the effects of a step were carried out, because they may have served a snapshot.</summary>
+    public void ScheduleCheck()
+    {
+        if (CheckAfter is { } delay && !timers.IsTimerActive(CheckRetention.Instance))
+            timers.StartSingleTimer(CheckRetention.Instance, CheckRetention.Instance, delay);
+    }
 
     public void Check()
     {
@@ -127,5 +135,11 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
         learner.KeepAfter = keepAfter = retention.KeepAfter(learner.AppliedThrough, learner.AppliedBytes, Now, log.Memory.RoomToPin);
         log.ServesSnapshot = retention.IsActive;
         log.Memory.Pin(retention.Bytes);
+    }
+
+    /// <summary>The learner must call <see cref="Check"/>.</summary>
+    public sealed record CheckRetention : INoSerializationVerificationNeeded
+    {
+        public static readonly CheckRetention Instance = new();
     }
 }

@@ -1,0 +1,157 @@
+using Akka.Actor;
+using Akka.Event;
+using Paxos.Actors.Roles;
+using Paxos.Actors.State;
+using Paxos.Actors.Storage;
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
+
+namespace Paxos.Actors.Log;
+
+/// <summary>
+/// Runs the <see cref="SnapshotKeeper"/> of a learner on the node's files. It repeats failed snapshots, replaces damaged ones, and tells
+/// the <see cref="LogCompaction"/> which entries they cover.
+/// </summary>
+internal sealed class LearnerSnapshots
+{
+    // A failed snapshot is repeated, so that its notice ends soon after the cause, on an idle node too. The pause is a multiple of the
+    // failed try, because a long one costs CPU time and may fill the disk.
+    private const int PauseFactor = 10;
+    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+
+    private readonly LogContext log;
+    private readonly Learner learner;
+    private readonly Replica replica;
+    private readonly DifferingState differing;
+    private readonly LogCompaction compaction;
+    private readonly IActorContext context;
+    private readonly ITimerScheduler timers;
+    private readonly ILoggingAdapter logger;
+    private readonly SnapshotStore store;
+    private readonly SnapshotKeeper keeper;
+    private readonly SnapshotRepair repair;
+    private long beganAt;
+
+    public LearnerSnapshots(
+        LogContext log,
+        Learner learner,
+        Replica replica,
+        DifferingState differing,
+        LogCompaction compaction,
+        IActorContext context,
+        ITimerScheduler timers,
+        ILoggingAdapter logger)
+    {
+        (this.log, this.learner, this.replica, this.differing, this.compaction) = (log, learner, replica, differing, compaction);
+        (this.context, this.timers, this.logger) = (context, timers, logger);
+        store = new SnapshotStore(log, differing, context.Self, logger);
+        keeper = new SnapshotKeeper(learner, replica, store, Serve);
+        repair = new SnapshotRepair(log, logger);
+    }
+
+    /// <summary>True if the learner has found snapshots, could read none, and has applied nothing since.</summary>
+    public bool AreUnreadable => (store.MayBeIntact || store.Unreadable is not null) && learner.AppliedThrough == 0;
+
+    /// <summary>True if the learner must call <see cref="Install"/> in this step.</summary>
+    public bool HasArrived => keeper.HasArrived;
+
+    /// <summary>Restores the newest snapshot. Returns its slot, or 0 if there is none.</summary>
+    public ulong Start(Effects effects)
+    {
+        SnapshotStore.WarmUp(replica.FreezeWithHistory);
+        var slot = keeper.Start(effects);
+        repair.OnLoaded(slot);
+        store.Notices.ForgetFailedWrite();
+        return slot;
+    }
+
+    /// <summary>Restarts the learner if another try may read a snapshot. Otherwise, reports the damage to its supervisor.</summary>
+    public void GiveUp()
+    {
+        if (store.MayBeIntact)
+        {
+            logger.Warning("Group {0}: no snapshot could be read. The learner restarts and tries again.", log.Group.Group);
+            context.Stop(context.Self);
+            return;
+        }
+        context.Parent.Tell(new Damaged(
+            $"The snapshot {store.Unreadable} of group {log.Group.Group} is damaged. There is no other, and the log entries that it covers "
+            + $"were deleted. {StorageFault.WayBack("that file")}"));
+    }
+
+    /// <summary>Handles a message about snapshots, and ignores any other.</summary>
+    public void Handle(object message, Effects effects)
+    {
+        switch (message)
+        {
+            case SnapshotDamaged found when repair.OnDamaged(found, learner.AppliedThrough) && !log.Memory.IsCompacting:
+            case TakeSnapshot when repair.IsDue(learner.AppliedThrough) && !log.Memory.IsCompacting:
+                effects.Tell(new SnapshotWanted(learner.AppliedThrough));
+                break;
+            case TakeSnapshot when learner.AppliedThrough > log.Board.SnapshotSlot && !log.Memory.IsCompacting:
+                learner.WantSnapshot(effects);
+                break;
+            case SnapshotWritten { Mistake: { } mistake } failed:
+                OnFailed(failed.Slot, mistake);
+                break;
+            case SnapshotWritten written:
+                OnWritten(written, effects);
+                break;
+        }
+    }
+
+    /// <summary>Carries out an effect about snapshots, and ignores any other.</summary>
+    public void On(Effect.Told told)
+    {
+        if (told is SnapshotWanted)
+        {
+            beganAt = log.Group.Node.Platform.Time.GetTimestamp();
+            compaction.OnSnapshotWanted();
+        }
+        keeper.On(told);
+    }
+
+    /// <inheritdoc cref="SnapshotKeeper.Install"/>
+    public bool Install(Effects effects)
+    {
+        if (!keeper.Install(effects))
+            return false;
+        OnDurable(replica.AppliedSlot);
+        return true;
+    }
+
+    private void Serve(NodeId to, SnapshotChunk chunk)
+    {
+        compaction.OnServed(to, chunk.Slot);
+        log.Group.Send(to, "", chunk);
+    }
+
+    private void OnWritten(SnapshotWritten written, Effects effects)
+    {
+        compaction.OnSnapshotEnded(failure: null);
+        log.Board.Reported.Counts.Snapshots.Add();
+        log.Board.Reported.Counts.SnapshotBytes.Add(written.Bytes);
+        OnDurable(Math.Max(written.Slot, log.Board.SnapshotSlot));
+        differing.OnOwnSnapshot(written.Slot);
+        keeper.OnWritten(written.Slot, written.Bytes, effects);
+    }
+
+    private void OnFailed(ulong slot, Exception mistake)
+    {
+        compaction.OnSnapshotEnded(mistake);
+        log.Board.Reported.Counts.SnapshotFailures.Add();
+        keeper.OnFailed();
+        store.Notices.OnWriteFailed(slot, mistake);
+        var ticks = PauseFactor * log.Group.Node.Platform.Time.GetElapsedTime(beganAt).Ticks;
+        var pause = TimeSpan.FromTicks(Math.Clamp(ticks, MinPause.Ticks, MaxPause.Ticks));
+        timers.StartSingleTimer(nameof(TakeSnapshot), new TakeSnapshot(), pause);
+    }
+
+    private void OnDurable(ulong slot)
+    {
+        repair.OnDurable(slot);
+        store.Notices.ForgetFailedWrite();
+        timers.Cancel(nameof(TakeSnapshot));
+    }
+}

@@ -1,0 +1,52 @@
+using Akka.Actor;
+using Akka.Event;
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
+
+namespace Paxos.Actors.Log;
+
+/// <summary>
+/// Compares the digests of a replica with those of the other members. If they differ, it reports that, and keeps the replica's state.
+/// </summary>
+internal sealed class ReplicaChecks(
+    LogContext log, Replica replica, DifferingState differing, ReplicaReport report, Effects effects, ITimerScheduler timers)
+{
+    private readonly DigestComparison digests = new(log.Group.Node.Self.Id);
+
+    // The node may know a newer configuration that the group has not adopted yet.
+    private Configuration Voters => replica.InForce?.Configuration ?? log.First;
+
+    /// <summary>Call this after each step of the learner, before its effects are carried out.</summary>
+    public void OnStep()
+    {
+        digests.OnApplied(replica, Voters, effects);
+        differing.OnStep(digests.AgreedSlot, digests.ConfirmedSlot);
+        if (digests.BeginWait(replica, Voters) is { } pause)
+            timers.StartSingleTimer(CompareDigests.Instance, CompareDigests.Instance, log.Group.Node.Draw(pause / 2, pause));
+    }
+
+    public void OnTimer() => digests.OnTimer(replica, Voters, effects);
+
+    public void On(NodeId from, StateDigest digest) => digests.On(from, digest, replica, Voters, effects);
+
+    public void On(Connectivity view) => digests.On(view);
+
+    public void On(Disagreement disagreement)
+    {
+        if (disagreement.Nodes.Any(other => other.Slot > (disagreement.IsOnlyInState ? digests.ConfirmedSlot : digests.AgreedSlot)))
+            differing.OnDisagreement(disagreement.IsOnlyInState);
+        report.On(disagreement);
+    }
+
+    public void OnDiverged()
+    {
+        differing.OnDiverged();
+        report.OnDiverged();
+    }
+
+    /// <summary>The learner must call <see cref="OnTimer"/>.</summary>
+    public sealed record CompareDigests : INoSerializationVerificationNeeded
+    {
+        public static readonly CompareDigests Instance = new();
+    }
+}
