@@ -122,8 +122,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         PaxosSettings.Defaults();
 
     /// <summary>
-    /// Returns recommended settings of Akka.Remote, as a fallback for the app's own. Without them, Paxos is slower, and other
-    /// systems must spell this system's address exactly as this system does.
+    /// Returns recommended settings of Akka.Remote and the scheduler, as a fallback for the app's own. Without them, Paxos is slower, and
+    /// other systems must spell this system's address exactly as this system does.
     /// </summary>
     public static Config RemotingConfig() =>
         ConfigurationFactory.FromResource<PaxosExtension>("Paxos.Actors.remoting.conf");

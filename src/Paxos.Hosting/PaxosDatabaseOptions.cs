@@ -10,7 +10,7 @@ namespace Paxos.Hosting;
 /// </summary>
 public sealed class PaxosDatabaseOptions
 {
-    private const string Section = "paxos.journal";
+    private const string Section = JournalChoice.SqlSection;
 
     // Each role has only one write in progress, so a few writers are enough.
     private const int Writers = 3;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using Akka.Hosting.Logging;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -20,12 +21,14 @@ namespace Paxos.Hosting;
 /// <summary>Adds Paxos to an app with Akka.Hosting.</summary>
 public static class PaxosHostingExtensions
 {
-    private const string SleepingScheduler = "Paxos.Remoting.SleepingScheduler, Paxos.Remoting";
+    private const string Loggers = "akka.loggers";
+    private const string Scheduler = "akka.scheduler.implementation";
 
     /// <summary>
     /// Makes the actor system a node of a Paxos cluster. The node starts with the actor system. Remoting is turned on, with the settings
     /// that Paxos recommends (<see cref="PaxosExtension.RemotingConfig"/>), and listens at the node's address. Akka.Cluster can use the
-    /// lease <see cref="PaxosLeaseOption"/>. Settings that the app has made before override all this.
+    /// lease <see cref="PaxosLeaseOption"/>. Settings that the app has made before override all this. Unless the app names loggers, the
+    /// actor system logs through <c>ILogger</c>.
     /// </summary>
     /// <remarks>
     /// The health check <c>paxos.live</c>, with the tag <c>liveness</c>, fails while the app must restart to get its vote back.
@@ -53,10 +56,8 @@ public static class PaxosHostingExtensions
             TlsOptions.SetInsecure(builder, isInsecure);
         if (options.Setup is { } setup)
             builder.AddSetup(setup);
-        builder.WithGuard(NodeListenGuard.Check).WithDefaults();
+        builder.WithGuard(NodeListenGuard.Check).WithDefaults(options.UseSleepingScheduler);
         StartChecks.Add(builder, SingleNodeCheck.Run);
-        if (options.UseSleepingScheduler)
-            builder.AddHocon(Hocon.Section("akka.scheduler", ("implementation", SleepingScheduler)), HoconAddMode.Prepend);
         builder.AddStartup((system, _) => SpeedAdvice.Log(system));
         builder.WithHealthCheck(PaxosLivenessCheck.Name, new PaxosLivenessCheck(), HealthStatus.Unhealthy, [PaxosLivenessCheck.Tag]);
         return ClusterRole.In(builder.Configuration.Value) is ""
@@ -208,11 +209,17 @@ public static class PaxosHostingExtensions
         return builder.AddSetup(new ListenGuard(earlier?.Check + check));
     }
 
-    private static AkkaConfigurationBuilder WithDefaults(this AkkaConfigurationBuilder builder) =>
-        builder
+    private static AkkaConfigurationBuilder WithDefaults(this AkkaConfigurationBuilder builder, bool usesSleepingScheduler = true)
+    {
+        var remoting = PaxosExtension.RemotingConfig();
+        var logging = ConfigurationFactory.ParseString($"{Loggers} = [\"{typeof(LoggerFactoryLogger).AssemblyQualifiedName}\"]");
+        WeakDefault.Add(builder, Loggers, logging);
+        WeakDefault.Add(builder, Scheduler, usesSleepingScheduler ? remoting : ConfigurationFactory.Default());
+        return builder
             .AddHocon("akka.actor.provider = remote", HoconAddMode.Append)
-            .AddHocon(PaxosExtension.RemotingConfig(), HoconAddMode.Append)
+            .AddHocon(remoting, HoconAddMode.Append)
             .WithPaxosLease();
+    }
 
     // Null: the settings do not name the node's address. When the node starts, it says what is wrong.
     private static Address? OwnAddress(Config config)

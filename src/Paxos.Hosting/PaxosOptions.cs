@@ -63,7 +63,9 @@ public sealed class PaxosOptions
     /// <summary>The directory in which this node keeps its data. Each node needs its own.</summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>Where a new node keeps its logs. Those of an existing node stay until <c>paxos journal move</c> moves them.</summary>
+    /// <summary>
+    /// Where a new node keeps its logs, by default in segments. Those of an existing node stay until <c>paxos journal move</c> moves them.
+    /// </summary>
     public PaxosJournal? Journal { get; set; }
 
     /// <summary>
@@ -111,10 +113,10 @@ public sealed class PaxosOptions
     public bool WaitUntilReady { get; set; }
 
     /// <summary>
-    /// True: the actor system uses a scheduler that sleeps until a task is due, which saves most of an idle node's CPU time. It runs the
-    /// app's timers too.
+    /// True, the default: the actor system uses a scheduler that sleeps until a task is due, which saves most of an idle node's CPU time.
+    /// It runs the app's timers too. False: Akka's scheduler. A scheduler that the app names in HOCON overrides both.
     /// </summary>
-    public bool UseSleepingScheduler { get; set; }
+    public bool UseSleepingScheduler { get; set; } = true;
 
     /// <summary>
     /// True: the app shuts down when <see cref="PaxosExtension.WhenQuarantined"/> completes, for example because Akka.Cluster has removed
@@ -160,7 +162,7 @@ public sealed class PaxosOptions
     private string? JournalPlugin() => Journal switch
     {
         null => null,
-        PaxosJournal.Sql => "paxos.journal",
+        PaxosJournal.Sql => JournalChoice.SqlSection,
         PaxosJournal.Segments => SegmentJournal.Section,
         _ => throw new PaxosConfigurationException($"The option Journal is {Journal}. Use Sql or Segments."),
     };
@@ -169,10 +171,10 @@ public sealed class PaxosOptions
 /// <summary>A journal plugin of Akka.Persistence. Both sync every write before it is acknowledged.</summary>
 public enum PaxosJournal
 {
-    /// <summary>Akka.Persistence.Sql with SQLite, the default.</summary>
+    /// <summary>Akka.Persistence.Sql with SQLite.</summary>
     Sql,
 
-    /// <summary>Append-only files, as in <c>paxos node</c>. They have the lower latency.</summary>
+    /// <summary>Append-only files, the default. They have the lower latency.</summary>
     Segments,
 }
 

@@ -6,17 +6,11 @@ using Paxos.Actors;
 
 namespace Paxos.Hosting;
 
-/// <summary>Logs the choices of an app that cost its node CPU time. They belong to the app, so Paxos does not change them.</summary>
+/// <summary>Logs a place of the data directory that costs the node CPU time.</summary>
 internal static class SpeedAdvice
 {
     public static void Log(ActorSystem system)
     {
-        if (system.Scheduler is HashedWheelTimerScheduler)
-        {
-            system.Log.Info(
-                "Akka's scheduler wakes up with every tick, which takes most of an idle node's CPU time. To save it, set the option "
-                + $"{nameof(PaxosOptions.UseSleepingScheduler)} of WithPaxos.");
-        }
         var root = DependencyResolver.For(system).Resolver.GetService<IHostEnvironment>()?.ContentRootPath;
         if (root is { Length: > 0 } && system.TryGetExtension<PaxosExtension>(out var node) && IsInside(node.Settings.DataDirectory, root))
         {

@@ -72,7 +72,7 @@ internal sealed class VirtualCluster : IRunPart
         var own = ConfigurationFactory.ParseString($"""
             paxos.node = {PluginSection.Quoted(machine.Name)}
             paxos.data-dir = {PluginSection.Quoted(machine.Disk!.DataDirectory)}
-            paxos.journal-plugin = "paxos.sqlite-journal"
+            paxos.journal-plugin = "{(machine.NewApp is null ? SqliteJournal.Section : SegmentJournal.Section)}"
             akka.persistence.snapshot-store.local.dir = {PluginSection.Quoted(PathOf($"snapshots-{machine.Name}"))}
             """).WithFallback(VirtualSystem.FixedMemory);
         machine.Node = Start(machine, "paxos", settings.WithFallback(own), setup, PaxosExtension.For);

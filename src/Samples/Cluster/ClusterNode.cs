@@ -80,7 +80,6 @@ internal static class ClusterNode
             {
                 options.Node = $"{node}";
                 options.Members = Ports.Voters.ToDictionary(voter => $"{voter}", voter => $"127.0.0.1:{ports.Public(voter)}");
-                options.UseSleepingScheduler = true;
                 options.DataDirectory = Path.Combine(directory, $"{node}");
             });
         }

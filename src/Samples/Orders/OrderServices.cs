@@ -8,7 +8,6 @@ internal static class OrderServices
         .AddSingleton(provider => provider.GetRequiredService<IPaxos>().Register<Truck>(Truck.Key))
         .AddPaxos()
         .AddAkka("orders", akka => akka
-            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .WithPaxos(configuration.GetSection("Paxos"))
             .WithPaxosReadinessCheck()
             .WithActors((system, registry, resolver) => registry.Register<OrderDesk>(system.ActorOf(resolver.Props<OrderDesk>(), "desk"))))

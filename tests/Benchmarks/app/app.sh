@@ -23,8 +23,8 @@ build_app() {
   # shellcheck disable=SC2016 # The backticks are Markdown.
   sed -n '/^```csharp$/,/^```$/{/^```$/q;/```/!p}' "$root/README.md" | sed -E \
     -e 's/\["(.)"\] = "127[^"]*"/["\1"] = builder.Configuration["\1"]!/g' \
-    -e 's/PaxosJournal\.Segments/builder.Configuration.GetValue<PaxosJournal>("journal")/' \
-    -e 's/(UseSleepingScheduler = )true/\1builder.Configuration["TICKS"] is null/' \
+    -e '/options\.DataDirectory/a options.Journal = builder.Configuration.GetValue<PaxosJournal>("journal");' \
+    -e '/options\.DataDirectory/a options.UseSleepingScheduler = builder.Configuration["TICKS"] is null;' \
     -e 's/akka => akka\.WithPaxos/akka => _ = builder.Configuration["journal"] == "none" ? akka.WithTimer() : akka.Tuned().WithPaxos/' \
     -e '/^app\.Run/i app.MapPost("/hot/{op}/{callers}/{seconds}", HotKey.RunAsync);' \
     -e '/^app\.Run/i app.MapPost("/overload/{load}/{seconds}", HotKey.OverloadAsync);' \

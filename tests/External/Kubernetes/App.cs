@@ -9,6 +9,7 @@ using Paxos.Hosting;
 
 var settings = $$"""
     akka.remote.dot-netty.tcp { hostname = "{{args[0]}}", enable-ssl = on, ssl.certificate.path = "{{args[1]}}" }
+    akka.loggers = ["Akka.Event.DefaultLogger"]
     paxos.tls.authority = "{{args[1]}}/ca.crt"
     paxos.client.operation-timeout = 60s
     """;

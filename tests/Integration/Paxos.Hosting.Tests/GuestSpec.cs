@@ -57,6 +57,7 @@ public sealed class GuestSpec : IAsyncLifetime
             "remote.log-remote-lifecycle-events",
             "remote.retry-gate-closed-for",
             "remote.transport-failure-detector.heartbeat-interval",
+            "scheduler.implementation",
         ],
         Settings(PaxosExtension.RemotingConfig().GetConfig("akka").Root, "").Order(StringComparer.Ordinal));
 

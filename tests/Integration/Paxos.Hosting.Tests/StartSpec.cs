@@ -29,7 +29,7 @@ public sealed class StartSpec : IDisposable
         foreach (var expected in (string?[])[null, "on"])
         {
             using var host = Build(
-                set => (set.SingleNode, set.Join, set.ClusterRole, set.UseSleepingScheduler) = (true, true, "paxos", true),
+                set => (set.SingleNode, set.Join, set.ClusterRole) = (true, true, "paxos"),
                 akka => akka.WithRemoting("0.0.0.0", ports[0], publicHostname: "example.com"));
             await host.StartAsync(Ct);
             var system = (ExtendedActorSystem)host.Services.GetRequiredService<ActorSystem>();
@@ -211,7 +211,7 @@ public sealed class StartSpec : IDisposable
         async Task<string?> RunAsync()
         {
             var own = new DataOptionsSetup(new DataOptions().UseConnectionString(ProviderName.SQLiteMS, $"Data Source={app}"));
-            using var host = Build(options => options.SingleNode = true, akka => akka.AddSetup(own));
+            using var host = Build(options => (options.SingleNode, options.Journal) = (true, PaxosJournal.Sql), akka => akka.AddSetup(own));
             await host.StartAsync(Ct);
             return await SwitchOnAsync(host);
         }

@@ -3,10 +3,10 @@ namespace Paxos.Journals;
 /// <summary>The settings that choose the journal of a node in a spec.</summary>
 public static class SpecJournal
 {
-    /// <summary>The default of <c>paxos node</c>.</summary>
+    /// <summary>The default of a new node.</summary>
     public const string Segments = "paxos.journal-plugin = \"paxos.segment-journal\"";
 
-    /// <summary>Akka.Persistence.Sql, the default in apps.</summary>
+    /// <summary>Akka.Persistence.Sql.</summary>
     public const string Sql = "paxos.journal-plugin = \"paxos.journal\"";
 
     /// <summary>Our own plugin for SQLite, the default of the test kit.</summary>

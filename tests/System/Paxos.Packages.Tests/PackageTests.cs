@@ -16,6 +16,8 @@ public sealed class PackageTests(Packages packages)
 
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
 
+    private string HostingPackage => $"""<PackageReference Include="Paxos.Hosting" Version="{packages.Version}" />""";
+
     [Fact]
     public void Each_package_has_a_README_an_icon_and_symbols()
     {
@@ -51,22 +53,13 @@ public sealed class PackageTests(Packages packages)
             dependency => Assert.DoesNotContain('-', dependency.Attribute("version")!.Value.Split(',')[0]));
     });
 
-    // The step "manual" runs this app as it is written, on segments.
     [Fact]
-    public async Task The_application_in_the_README_survives_a_kill_with_the_default_journal_and_real_cultures()
+    public async Task The_application_in_the_README_survives_a_kill_with_real_cultures()
     {
         var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "lamp")).FullName;
         var ports = FreePorts.Take(6);
-        var readme = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "README.md"));
-        var code = readme.Split("```csharp\n")[1].Split("```")[0];
-        const string Journal = "options.Journal = PaxosJournal.Segments;";
-        Assert.Contains(Journal, code);
-        code = code.Replace(Journal, """Console.WriteLine($"culture {Thread.CurrentThread.CurrentCulture}");""");
-        for (var node = 0; node < 3; node++)
-        {
-            Assert.Contains($"127.0.0.1:{4053 + node}", code);
-            code = code.Replace($"127.0.0.1:{4053 + node}", $"127.0.0.1:{ports[node]}");
-        }
+        var code = AppInReadme(Repository.Root, ports)
+            .Replace("app.Run();", """Console.WriteLine($"culture {Thread.CurrentThread.CurrentCulture}"); app.Run();""");
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), code);
         // No package may make LINQ on an IAsyncEnumerable ambiguous.
         await File.WriteAllTextAsync(Path.Combine(folder, "Linq.cs"), """
@@ -76,20 +69,7 @@ public sealed class PackageTests(Packages packages)
                 public static async Task Own(IAsyncEnumerable<int> numbers) => await numbers.Where(n => n > 0).Select(n => n + 1).FirstAsync();
             }
             """);
-        await File.WriteAllTextAsync(Path.Combine(folder, "lamp.csproj"), $"""
-            <Project Sdk="Microsoft.NET.Sdk.Web">
-              <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
-                <Nullable>enable</Nullable>
-                <ImplicitUsings>enable</ImplicitUsings>
-                <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
-              </PropertyGroup>
-              <ItemGroup>
-                <PackageReference Include="Paxos.Hosting" Version="{packages.Version}" />
-              </ItemGroup>
-            </Project>
-            """);
-        await packages.RunAsync(folder, "build", "--nologo", "-v", "q", "-o", "out");
+        await BuildLampAsync(folder, HostingPackage);
         AssertUses(folder, "Paxos.Hosting", "Paxos.Coordination", "Paxos.Actors", "Paxos.Protocol", "Paxos.Remoting");
 
         // This repository is built with the invariant culture. These have a dotless i, another minus sign, and another calendar.
@@ -108,11 +88,45 @@ public sealed class PackageTests(Packages packages)
         await a.KillAsync();
         Assert.Equal(written, await AnswerAsync(() => http.GetAsync($"http://127.0.0.1:{ports[5]}/lamp"), c));
         Assert.Equal("ann", await AnswerAsync(() => http.PostAsync($"http://127.0.0.1:{ports[5]}/orders/17/claim/bob", null), c));
-        Assert.DoesNotContain("segments", Directory.GetDirectories(Path.Combine(folder, "..", "lamp-data", "c")).Select(Path.GetFileName));
+        Assert.Contains("segments", Directory.GetDirectories(Path.Combine(folder, "..", "lamp-data", "c")).Select(Path.GetFileName));
         Assert.Contains("culture tr-TR", a.Printed);
+        Assert.Contains("info: Akka.Actor.ActorSystem", a.Printed);
 
         RunningProgram Node(string id, int port, string culture) => new(
             ["dotnet", Path.Combine("out", "lamp.dll"), "--node", id, "--urls", $"http://127.0.0.1:{port}"], folder, ("LC_ALL", culture));
+    }
+
+    [Fact]
+    public async Task The_application_in_the_README_of_the_last_release_runs_unchanged_on_the_data_of_that_release()
+    {
+        await using var build = packages.Start("bash", Repository.Root, "tests/System/Compatibility/build.sh");
+        await build.SucceedAsync();
+        var (release, ports) = (build.Output.Trim(), FreePorts.Take(6));
+        var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "upgraded", "lamp")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), AppInReadme(release, ports));
+        using var http = new HttpClient();
+
+        await BuildLampAsync(folder, $"""<ProjectReference Include="{release}/src/Paxos.Hosting/Paxos.Hosting.csproj" />""");
+        Assert.Equal(("""{"value":"ann","version":1}""", "ann"), await WriteAndClaimAsync("ann"));
+
+        Directory.Delete(Path.Combine(folder, "out"), recursive: true);
+        await BuildLampAsync(folder, HostingPackage);
+        AssertUses(folder, "Paxos.Hosting", "Paxos.Actors");
+        Assert.Equal(("""{"value":"bob","version":2}""", "ann"), await WriteAndClaimAsync("bob"));
+
+        async Task<(string Lamp, string Winner)> WriteAndClaimAsync(string worker)
+        {
+            await using RunningProgram a = Start("a", ports[3]), b = Start("b", ports[4]), c = Start("c", ports[5]);
+            var url = $"http://127.0.0.1:{ports[3]}";
+            // A repeated write would get another version.
+            await AnswerAsync(() => http.GetAsync($"{url}/lamp"), a);
+            return (
+                await AnswerAsync(() => http.PostAsync($"{url}/lamp/{worker}", null), a),
+                await AnswerAsync(() => http.PostAsync($"{url}/orders/17/claim/{worker}", null), a));
+        }
+
+        RunningProgram Start(string id, int port) =>
+            packages.Start("dotnet", folder, Path.Combine("out", "lamp.dll"), "--node", id, "--urls", $"http://127.0.0.1:{port}");
     }
 
     [PostgresFact]
@@ -211,6 +225,37 @@ public sealed class PackageTests(Packages packages)
         using var http = new HttpClient();
         await AnswerAsync(() => http.GetAsync($"http://127.0.0.1:{ports[1]}/health/ready"), node);
         await packages.RunAsync(folder, program, "set", "lamp", "on", "--endpoints", $"http://127.0.0.1:{ports[1]}");
+    }
+
+    // Only the ports differ, so that tests can run side by side.
+    private static string AppInReadme(string root, int[] ports)
+    {
+        var code = File.ReadAllText(Path.Combine(root, "README.md")).Split("```csharp\n")[1].Split("```")[0];
+        for (var node = 0; node < 3; node++)
+        {
+            Assert.Contains($"\"127.0.0.1:{4053 + node}\"", code);
+            code = code.Replace($"\"127.0.0.1:{4053 + node}\"", $"\"127.0.0.1:{ports[node]}\"");
+        }
+        return code;
+    }
+
+    private async Task BuildLampAsync(string folder, string reference)
+    {
+        await File.WriteAllTextAsync(Path.Combine(folder, "lamp.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <OutDir>out</OutDir>
+                <Nullable>enable</Nullable>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
+              </PropertyGroup>
+              <ItemGroup>
+                {reference}
+              </ItemGroup>
+            </Project>
+            """);
+        await packages.RunAsync(folder, "build", "--nologo", "-v", "q", "--no-dependencies");
     }
 
     private string NameOf(string file) => Path.GetFileName(file).Split($".{packages.Version}.")[0];

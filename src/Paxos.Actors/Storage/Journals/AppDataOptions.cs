@@ -59,7 +59,10 @@ internal static class AppDataOptions
     }
 
     /// <summary>Returns true if the plugin takes its connection from the app's setup, and not from its section.</summary>
-    public static bool Override(ActorSystem system, Config plugin) => IsSetUp(system) || Named(system, plugin) is not null;
+    public static bool Override(ActorSystem system, Config plugin) => IsSetUp(system) || AreNamedFor(system, plugin);
+
+    /// <summary>Returns true if the app has options for this very plugin.</summary>
+    public static bool AreNamedFor(ActorSystem system, Config plugin) => Named(system, plugin) is not null;
 
     /// <summary>Returns the app's options for the plugin, if the node can open a connection of its own with them. Otherwise null.</summary>
     public static DataOptions? WithConnectionString(ActorSystem system, Config plugin) => Named(system, plugin) is

@@ -19,7 +19,8 @@ internal sealed class JournalInDirectory(string file, string plugin, ulong? even
 
     /// <summary>Checks the files, and gives the plugin its connection string.</summary>
     /// <exception cref="PaxosConfigurationException">The node must not start with these files.</exception>
-    public static JournalInDirectory Open(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory, PluginSection plugin)
+    public static JournalInDirectory Open(
+        ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory, PluginSection plugin, bool wantsSegments)
     {
         // Events in a table with another name are not counted.
         var (file, isDefaultTable) = (directory.JournalFile, plugin.HasDefaultTable);
@@ -37,7 +38,7 @@ internal sealed class JournalInDirectory(string file, string plugin, ulong? even
         }
         var owner = (ulong)directory.Identity.Incarnation.Number;
         var path = Configure(system, plugin, file, owner);
-        var inSegments = SegmentSetup.Prepare(system, settings, directory);
+        var inSegments = SegmentSetup.Prepare(system, settings, directory, wantsSegments);
         List<string> withFiles = plugin.IsOurs ? [path] : [];
         return new JournalInDirectory(file, path, isDefaultTable ? SqliteFiles.HighestOrdering(file) + (inSegments ?? 0) : null)
         {

@@ -17,9 +17,10 @@ internal static class JournalSetup
     /// <exception cref="PaxosConfigurationException">The node must not start with this journal.</exception>
     public static NodeJournal Open(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory, bool isSimulated)
     {
-        var plugin = ReadSection(system, settings, directory);
+        var choice = JournalChoice.Of(system, settings, directory);
+        var plugin = ReadSection(system, settings, directory, choice.Plugin);
         if (IsInDirectory(system, plugin, directory))
-            return JournalInDirectory.Open(system, settings, directory, plugin);
+            return JournalInDirectory.Open(system, settings, directory, plugin, choice.WantsSegments);
         var table = new OwnTable(plugin, settings.DataDirectory, directory.Identity.Node, isEmpty: !directory.IsFormed);
         var journal = OpenOutside(system, table.Plugin, directory, settings.Time);
         try
@@ -77,12 +78,10 @@ internal static class JournalSetup
         : plugin.Provider is "" || plugin.ConnectionString is "" ? null
         : new DataOptions().UseConnectionString(plugin.Provider, plugin.ConnectionString);
 
-    private static PluginSection ReadSection(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
+    private static PluginSection ReadSection(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory, string wanted)
     {
         // This loads the defaults of Akka.Persistence, which may contain the plugin's section.
         Persistence.Instance.Apply(system);
-        // Segments hold only the logs.
-        var wanted = settings.JournalPlugin == SegmentJournal.Section ? SqliteJournal.Section : settings.JournalPlugin;
         if (settings.HasTemporaryData && TemporaryJournal.Replace(system, wanted) is { } temporary)
             return temporary;
         var path = AppDataOptions.PluginInPlace(system, wanted, directory);

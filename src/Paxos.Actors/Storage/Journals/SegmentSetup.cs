@@ -16,10 +16,9 @@ internal static class SegmentSetup
 {
     /// <summary>Creates or checks the segments, and configures their plugin.</summary>
     /// <returns>The number of records that were ever written to the segments. Null: the logs are in the SQLite file.</returns>
-    public static ulong? Prepare(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
+    public static ulong? Prepare(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory, bool isWanted)
     {
         var (file, folder) = (directory.JournalFile, directory.SegmentDirectory);
-        var isWanted = settings.JournalPlugin == SegmentJournal.Section;
         var mayCreate = isWanted && !directory.IsFormed;
         var hasSegments = SqliteFiles.With(file, SqliteFiles.HasSegments);
         if (hasSegments || isWanted)

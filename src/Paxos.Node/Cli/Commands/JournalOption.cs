@@ -21,7 +21,7 @@ internal sealed class JournalOption(string description)
         ForeignVariables.In(environment, Terminal.Of(parsed).Warn).ForEach(environment.Remove);
         var variables = EnvironmentSettings.Read(environment);
         var config = NodeFile.Parse(file, $"{NodeFile.Read(file)}\n{variables.ToHocon()}").WithFallback(PaxosExtension.DefaultConfig());
-        var section = config.GetString("paxos.journal-plugin");
+        var section = config.GetString("paxos.journal-plugin") is { Length: > 0 } named ? named : JournalChoice.SqlSection;
         try
         {
             var plugin = config.GetConfig(section);

@@ -45,7 +45,6 @@ internal sealed class NodeConfiguration
           # This process has only our actors, so it needs no further threads.
           actor.default-dispatcher.executor = "Paxos.Remoting.SameThreadExecutor, Paxos.Remoting"
           actor.internal-dispatcher.executor = "Paxos.Remoting.SameThreadExecutor, Paxos.Remoting"
-          scheduler.implementation = "Paxos.Remoting.SleepingScheduler, Paxos.Remoting"
 
           # Other systems can send messages to these actors. They can neither stop actors here nor start their own.
           remote.untrusted-mode = on

@@ -88,7 +88,7 @@ public sealed class MachineSessionsSpec
     {
         var port = FreePorts.Take(1)[0];
         var setup = Setup.WithListener((paxos, ct) => LockServer.StartAsync(port, paxos.StateMachine<Acquire, Owner>("locks")));
-        await using (var cluster = await PaxosCluster.StartAsync(nodes: 1, setup: setup))
+        await using (var cluster = await PaxosCluster.StartAsync(nodes: 1, SpecJournal.Default, setup))
         {
             await cluster["a"].ListeningAsync();
             using var second = new TcpClient("127.0.0.1", port);

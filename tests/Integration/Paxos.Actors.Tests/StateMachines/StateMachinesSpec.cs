@@ -183,7 +183,9 @@ public sealed class StateMachinesSpec
         });
         listener.Start();
         await using var cluster = await PaxosCluster.StartAsync(
-            nodes: 1, "paxos.log.snapshot-every-slots = 5", PaxosSetup.Empty.WithMachine(Name, () => new SlowToFreeze()));
+            nodes: 1,
+            $"{SpecJournal.Default}\npaxos.log.snapshot-every-slots = 5",
+            PaxosSetup.Empty.WithMachine(Name, () => new SlowToFreeze()));
         for (var i = 0; i < 10; i++)
             await cluster["a"].StateMachine<int, int>(Name).ApplyAsync(1);
         await Eventually.HoldsAsync(

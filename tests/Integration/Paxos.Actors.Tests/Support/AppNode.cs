@@ -36,6 +36,7 @@ internal sealed class AppNode(ActorSystem system) : IAsyncDisposable
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
             paxos { node = a, bootstrap = on, leases = off, members.a.address = "127.0.0.1:{{port}}", operation-timeout = 60s }
             paxos.data-dir = {{PluginSection.Quoted(directory)}}
+            {{SpecJournal.Sql}}
             {{settings}}
             """).WithFallback(PaxosExtension.RemotingConfig());
         var named = new MultiDataOptionsSetup();
