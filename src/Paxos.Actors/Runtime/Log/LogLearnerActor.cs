@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
-using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Remoting;

@@ -1,7 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using Paxos.Actors.Roles;
-using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
