@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Paxos.TestKit.AkkaCluster.Nodes;
+using Paxos.TestKit.AkkaCluster.Shims;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.AkkaCluster;

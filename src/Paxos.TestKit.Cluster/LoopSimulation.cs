@@ -3,6 +3,8 @@ using Akka.Actor.Internal;
 using Akka.Persistence.Query;
 using Akka.Remote;
 using Akka.Serialization;
+using Paxos.TestKit.AkkaCluster.Nodes;
+using Paxos.TestKit.AkkaCluster.Shims;
 using Paxos.TestKit.Hosting;
 using Paxos.TestKit.Runtime;
 

@@ -11,7 +11,7 @@ internal static class LibraryCode
     private static readonly string[] Names =
     [
         "Akka", "Paxos.Actors", "Paxos.AspNetCore", "Paxos.Coordination", "Paxos.Hosting", "Paxos.Protocol", "Paxos.Remoting",
-        "Paxos.TestKit", "Paxos.Verification", "Paxos.ZooKeeper",
+        "Paxos.TestKit", "Paxos.ZooKeeper",
     ];
 
     private static readonly ConcurrentDictionary<Assembly, bool> Known = [];

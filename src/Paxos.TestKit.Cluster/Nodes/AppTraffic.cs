@@ -5,7 +5,7 @@ using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Network;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>Passes the messages between actors through the spec's faults, before Akka.Remote gets them.</summary>
 internal sealed class AppTraffic(SpecRun run, Wires wires, RecentEvents events)

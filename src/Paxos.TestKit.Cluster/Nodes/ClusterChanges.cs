@@ -3,7 +3,7 @@ using Akka.Cluster;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>Writes downings, and moves of singletons and shards, into the report and the coverage. It needs no log level.</summary>
 internal sealed class ClusterChanges(SimulatedCluster cluster)

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>Lets each new process join the Akka.Cluster that exists, or form one if no process is a member.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>Replaces those settings of Akka.Remote, Akka.Cluster and Akka.Persistence that tie an app to real machines.</summary>
 internal static class ClusterOverrides

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.DistributedData.Durable;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>Stands in for the LMDB files of DistributedData. The keys of a machine survive its restarts.</summary>
 internal sealed class DurableKeys : ReceiveActor

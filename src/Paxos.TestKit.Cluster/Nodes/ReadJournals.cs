@@ -5,7 +5,7 @@ using Akka.Configuration;
 using Akka.Persistence.Query;
 using Akka.Persistence.Sql.Query;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>Gives an app the read journal of the type that it asks for, with the <see cref="SharedQueries"/> behind it.</summary>
 /// <remarks>The constructor of that type would open its database. So the object is empty, and each query has a detour.</remarks>

@@ -4,7 +4,7 @@ using Akka.Configuration;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>What the processes of one simulated cluster share: the connections, the journal, and the forming of Akka.Cluster.</summary>
 internal sealed class RealRemoting(VirtualRun run, VirtualNetwork network) : IAppRemoting

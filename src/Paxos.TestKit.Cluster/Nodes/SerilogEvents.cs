@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Paxos.TestKit.Hosting;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>Copies what an app writes with Serilog's own API to the log of its machine. The kit does not reference Serilog.</summary>
 internal sealed class SerilogEvents

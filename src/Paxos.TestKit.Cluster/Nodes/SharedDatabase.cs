@@ -3,7 +3,7 @@ using Akka.Persistence;
 using Akka.Serialization;
 using Paxos.TestKit.Clusters;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>The events or snapshots of one plugin, for all nodes. They survive crashes, and no partition cuts them off.</summary>
 internal sealed class SharedDatabase

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>A journal in the <see cref="SharedDatabase"/>. Like SQL's primary key, it refuses a sequence number that is taken.</summary>
 internal sealed class SharedJournal : AsyncWriteJournal

@@ -4,9 +4,9 @@ using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Akka.Util;
-using Row = Paxos.TestKit.AkkaCluster.SharedDatabase.Row;
+using Row = Paxos.TestKit.AkkaCluster.Nodes.SharedDatabase.Row;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>Akka.Persistence.Query on a <see cref="SharedDatabase"/>. As with SQL, a live query polls, and fails in an outage.</summary>
 /// <param name="plugin">The journal.</param>

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>A snapshot store in the <see cref="SharedDatabase"/>.</summary>
 internal sealed class SharedSnapshots : SnapshotStore

@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Remote.Transport;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>A transport of Akka.Remote over <see cref="Wires"/>.</summary>
 internal sealed class VirtualTransport : Transport

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Paxos.TestKit.Network;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Nodes;
 
 /// <summary>The connections between simulated processes. As in TCP, a cut delays their bytes, and loses none.</summary>
 internal sealed class Wires(VirtualLoop loop, RecentEvents events, VirtualNetwork network)

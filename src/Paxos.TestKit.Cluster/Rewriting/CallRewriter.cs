@@ -3,8 +3,9 @@ using System.Text.RegularExpressions;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Mono.Cecil.Rocks;
+using Paxos.TestKit.AkkaCluster.Shims;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Rewriting;
 
 /// <summary>Redirects a module's calls of clocks, random numbers and the thread pool to the shims.</summary>
 /// <remarks>Each instruction keeps its place, so the lines of the debug symbols stay right.</remarks>

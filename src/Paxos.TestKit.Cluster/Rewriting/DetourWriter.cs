@@ -1,7 +1,8 @@
 using Mono.Cecil;
 using Mono.Cecil.Cil;
+using Paxos.TestKit.AkkaCluster.Shims;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Rewriting;
 
 /// <summary>Puts a call of <see cref="Detours.Take"/> before the code of each method that has a <see cref="Detour"/>.</summary>
 internal static class DetourWriter

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Rewriting;
 
 internal enum Origin
 {
@@ -20,8 +20,7 @@ internal sealed class Origins(string[] app, string[] kept)
     private static readonly string[] OfPaxos =
     [
         "Paxos.Actors", "Paxos.AspNetCore", "Paxos.Coordination", "Paxos.Hosting", "Paxos.Protocol", "Paxos.Remoting", "Paxos.TestKit",
-        "Paxos.TestKit.Cluster", "Paxos.TestKit.Hosting", "Paxos.TestKit.Xunit2", "Paxos.TestKit.Xunit3", "Paxos.Verification",
-        "Paxos.ZooKeeper",
+        "Paxos.TestKit.Cluster", "Paxos.TestKit.Hosting", "Paxos.TestKit.Xunit2", "Paxos.TestKit.Xunit3", "Paxos.ZooKeeper",
     ];
 
     private static readonly string[] TestRunners =

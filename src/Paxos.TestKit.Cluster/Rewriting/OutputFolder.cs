@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Rewriting;
 
 /// <summary>Replaces assemblies in the output folder of a test project by rewritten ones.</summary>
 /// <remarks>

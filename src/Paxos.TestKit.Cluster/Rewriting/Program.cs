@@ -1,5 +1,5 @@
 using Mono.Cecil;
-using Paxos.TestKit.AkkaCluster;
+using Paxos.TestKit.AkkaCluster.Rewriting;
 
 // The build step, see Paxos.TestKit.Cluster.targets. It rewrites the folder from which it runs.
 if (args is not [var cache])

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Shims;
 
 [ShimsOf("System.Threading.Channels.Channel")]
 internal static class ChannelShims

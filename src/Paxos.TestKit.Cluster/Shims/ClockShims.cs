@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Shims;
 
 [ShimsOf("System.DateTime")]
 internal static class DateTimeShims

@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Shims;
 
 /// <summary>The methods of libraries that the kit must see or replace, although no setting lets it.</summary>
 internal enum Detour

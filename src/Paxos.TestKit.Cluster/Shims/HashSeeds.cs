@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Shims;
 
 /// <summary>
 /// Gives the hash codes of strings and of <see cref="HashCode"/> the same seed in every process, through private fields of .NET.

@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Shims;
 
 // The kit seeds Random.Shared on the thread of each run.
 [ShimsOf("System.Random")]

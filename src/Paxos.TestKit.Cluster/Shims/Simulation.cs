@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Shims;
 
 /// <summary>What the shims need of a run.</summary>
 /// <remarks>

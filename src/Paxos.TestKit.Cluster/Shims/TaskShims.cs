@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Shims;
 
 [ShimsOf("System.Threading.Tasks.Task")]
 internal static class TaskShims

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
 
-namespace Paxos.TestKit.AkkaCluster;
+namespace Paxos.TestKit.AkkaCluster.Shims;
 
 /// <summary>A real channel wakes its waiters on real threads. This one keeps its items in one, but lets its callers await a task.</summary>
 internal sealed class VirtualChannel<T> : Channel<T>

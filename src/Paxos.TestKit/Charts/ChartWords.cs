@@ -1,7 +1,6 @@
 using System.Text;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Protocols;
 
 namespace Paxos.TestKit.Charts;
 

@@ -1,14 +1,14 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Protocols;
+namespace Paxos.TestKit.Charts;
 
 /// <summary>What charts call the messages, events and entries of a replicated log.</summary>
 internal static class LogWords
 {
     private const int MaxList = 14;
 
-    public static string Say(Message message) => First(protocol => protocol.Say(message)) ?? message switch
+    public static string Say(Message message) => MultiPaxosWords.Say(message) ?? RaftWords.Say(message) ?? message switch
     {
         Entries m => $"Entries({m.First}-{m.Last})",
         Submit m => $"Submit({Say(m.Commands)})",
@@ -18,7 +18,7 @@ internal static class LogWords
         _ => message.ToString(),
     };
 
-    public static string Say(Event @event) => First(protocol => protocol.Say(@event)) ?? @event.ToString();
+    public static string Say(Event @event) => MultiPaxosWords.Say(@event) ?? RaftWords.Say(@event) ?? @event.ToString();
 
     public static string Say(Entry entry) => entry.Kind switch
     {
@@ -44,6 +44,4 @@ internal static class LogWords
         Command.Keyed m => m.Payload,
         _ => null,
     };
-
-    private static string? First(Func<TestedProtocol, string?> say) => TestedProtocol.All.Select(say).FirstOrDefault(text => text is not null);
 }

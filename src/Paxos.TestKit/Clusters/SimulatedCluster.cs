@@ -364,7 +364,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
         RecoverAndReportAsync(survivor, node, options);
 
     /// <summary>Fills the empty directories of all nodes.</summary>
-    internal void Install(OldCluster old) => old.WriteTo(cluster);
+    internal void Install(Action<VirtualCluster> write) => write(cluster);
 
     /// <summary>Recovers like <see cref="RecoverAsync"/>, and returns what the new cluster has.</summary>
     internal Task<OfflineNode> RecoverAndReportAsync(

@@ -1,5 +1,3 @@
-using Paxos.TestKit.Simulation;
-
 namespace Paxos.TestKit.Histories;
 
 /// <summary>

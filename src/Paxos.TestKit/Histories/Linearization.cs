@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.TestKit.Histories;
 
 /// <summary>
 /// Searches for an order of the operations on one register that explains all answers (Herlihy and Wing, 1990). An operation without an

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Paxos.Actors.Registers;
-using Paxos.TestKit.Simulation;
 
 namespace Paxos.TestKit.Histories;
 

@@ -1,7 +1,6 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
-using Paxos.TestKit.Simulation;
 
 namespace Paxos.TestKit.Histories;
 

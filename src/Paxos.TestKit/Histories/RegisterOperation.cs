@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.TestKit.Histories;
 
 internal enum RegisterAction
 {

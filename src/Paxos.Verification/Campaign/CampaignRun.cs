@@ -1,8 +1,8 @@
 using Paxos.Actors.Monitoring;
-using Paxos.TestKit.Protocols;
 using Paxos.TestKit.Runtime;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <param name="Counts">How often each <see cref="Rare"/> event has happened.</param>
 internal sealed record CampaignRunResult(RunResult Run, RunPlan Plan, IReadOnlyDictionary<string, int> Counts);

@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <param name="Counts">How often each <see cref="Rare"/> event has happened, including those that never did.</param>
 /// <param name="Digest">Equal for two campaigns whose runs all took the same course.</param>

@@ -8,8 +8,9 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.Runtime;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>
 /// Fills the empty disks of machines with a cluster as the first releases left it. Its log has rules 0, and each decision has a journal.

@@ -1,6 +1,6 @@
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Simulation;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>The events that a campaign counts. If one never happens, the campaign has not tested it.</summary>
 internal static class Rare

@@ -2,7 +2,7 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 internal enum Disaster
 {

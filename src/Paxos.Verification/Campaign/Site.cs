@@ -1,10 +1,10 @@
 using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
-using Paxos.TestKit.Protocols;
 using Paxos.TestKit.Runtime;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>A machine of a campaign, with what its operator has installed there.</summary>
 /// <param name="settings">The members that its configuration names, and whether it founds the cluster or joins it.</param>

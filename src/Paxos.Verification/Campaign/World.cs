@@ -1,7 +1,7 @@
-using Paxos.TestKit.Protocols;
 using Paxos.TestKit.Runtime;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>A guarantee that users rely on did not hold.</summary>
 internal sealed class ViolationException(LogInvariant invariant, string what) : Exception($"{invariant} is broken: {what}")

@@ -1,11 +1,11 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit;
+namespace Paxos.Verification.Invariants;
 
-public abstract record Breach(string What);
+internal abstract record Breach(string What);
 
-public sealed record BrokenInvariant(Invariant Invariant, string What) : Breach(What)
+internal sealed record BrokenInvariant(Invariant Invariant, string What) : Breach(What)
 {
     public override string ToString() => $"{Invariant} is broken: {What}";
 }
@@ -14,7 +14,7 @@ public sealed record BrokenInvariant(Invariant Invariant, string What) : Breach(
 /// Checks the invariants of one instance. It sees messages, durable events and answers, but never the state of a role. So a faulty role
 /// cannot hide its mistake.
 /// </summary>
-public sealed class Invariants(Configuration configuration)
+internal sealed class DecreeInvariants(Configuration configuration)
 {
     private readonly HashSet<Value> proposed = [];
     private readonly HashSet<(NodeId Node, Ballot Ballot)> issued = [];

@@ -1,7 +1,7 @@
-namespace Paxos.TestKit;
+namespace Paxos.Verification.Invariants;
 
 /// <summary>The rules that must hold in every state of a run.</summary>
-public enum Invariant
+internal enum Invariant
 {
     /// <summary>No two learners learn different values for one instance.</summary>
     Agreement,

@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 
-namespace Paxos.TestKit;
+namespace Paxos.Verification.Invariants;
 
 /// <summary>One role on one node.</summary>
-public readonly record struct Place(NodeId Node, Role Role)
+internal readonly record struct Place(NodeId Node, Role Role)
 {
     /// <summary>The place as scenario files write it, such as <c>a.acceptor</c>.</summary>
     public override string ToString() => $"{Node}.{Role.ToString().ToLowerInvariant()}";

@@ -1,7 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>Makes the steps of an <see cref="Acceptor"/>. Acceptors have no names here, so they share this model.</summary>
 internal sealed class AcceptorModel(Cast cast, Letters letters, Facts facts) : RoleModel(letters, facts)

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 internal enum Call
 {

@@ -1,7 +1,7 @@
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The bounds of an exhaustive check. The check visits every state within them.</summary>
-public sealed record CheckOptions
+internal sealed record CheckOptions
 {
     public const int MaxAcceptors = 5;
 

@@ -1,13 +1,14 @@
 using System.Globalization;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The result of an exhaustive check.</summary>
 /// <param name="States">The number of states. States that differ only in the acceptors' names count as one.</param>
 /// <param name="Transitions">The number of moves that were tried.</param>
 /// <param name="Depth">The number of moves on a shortest path to the most distant state.</param>
 /// <param name="IsComplete">True if every state within the bounds was visited, and all invariants hold.</param>
-public sealed record CheckResult(
+internal sealed record CheckResult(
     CheckOptions Options,
     int States,
     long Transitions,
@@ -34,7 +35,7 @@ public sealed record CheckResult(
 
 /// <summary>A broken invariant, and a shortest path to it.</summary>
 /// <param name="Scenario">The path as a scenario file, which breaks the same invariant.</param>
-public sealed record Violation(BrokenInvariant Broken, int Moves, string Scenario)
+internal sealed record Violation(BrokenInvariant Broken, int Moves, string Scenario)
 {
     public Invariant Invariant => Broken.Invariant;
 
@@ -43,4 +44,4 @@ public sealed record Violation(BrokenInvariant Broken, int Moves, string Scenari
 
 /// <summary>The progress of an exhaustive check.</summary>
 /// <param name="Waiting">The number of states that still have to be expanded.</param>
-public readonly record struct CheckProgress(int States, int Waiting, int Depth);
+internal readonly record struct CheckProgress(int States, int Waiting, int Depth);

@@ -1,6 +1,6 @@
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <param name="Common">The sent letters that do not belong to the column.</param>
 internal sealed record ColumnStep(int After, Send[] Common, Step Step)

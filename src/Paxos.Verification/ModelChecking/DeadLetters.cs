@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Finds answers that cannot affect a player any more, for example because they belong to an old ballot. Without them, more states are

@@ -1,4 +1,6 @@
-namespace Paxos.TestKit.Checking;
+using Paxos.Verification.Invariants;
+
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Visits every state that single-decree Paxos can reach within a bound, and checks every <see cref="Invariant"/>. It runs the classes
@@ -9,7 +11,7 @@ namespace Paxos.TestKit.Checking;
 /// The search is breadth first, so it finds a shortest path to a violation. A crash and the restart are one move, because late messages
 /// have the same effect as a long outage.
 /// </remarks>
-public static class ExhaustiveCheck
+internal static class ExhaustiveCheck
 {
     /// <exception cref="ArgumentException">The options are out of range.</exception>
     public static CheckResult Run(CheckOptions options, IProgress<CheckProgress>? progress = null)

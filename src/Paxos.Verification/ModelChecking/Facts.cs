@@ -2,7 +2,7 @@ using System.Numerics;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>Represents ballots, values and proposals as bits, so that invariants need only a few set operations.</summary>
 internal sealed class Facts(QuorumRule rule)

@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>Numbers things from 0. Equal things have the same number.</summary>
 internal sealed class Interner<T>

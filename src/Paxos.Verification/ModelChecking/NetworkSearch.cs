@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Searches the states of nodes and of the messages between them. A state has one number for each node, one for the set of messages to

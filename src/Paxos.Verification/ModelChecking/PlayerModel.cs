@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Makes the steps of a proposer or a learner. The methods return no step if nothing happens, or if the step is out of bounds.

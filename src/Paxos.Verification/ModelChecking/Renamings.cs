@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>All permutations of the acceptors, by number. Number 0 changes nothing. Acceptor i becomes <c>this[renaming][i]</c>.</summary>
 internal sealed class Renamings

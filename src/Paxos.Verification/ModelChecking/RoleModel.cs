@@ -1,8 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Makes the steps of a real role behind a real <see cref="Outbox"/>. Between steps, only the role's <see cref="Shell"/> is kept.

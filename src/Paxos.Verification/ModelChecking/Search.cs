@@ -1,6 +1,7 @@
 using System.Diagnostics;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>Visits every state that a model can reach, breadth first.</summary>
 internal abstract class Search(int width, int maxStates, IProgress<CheckProgress>? progress)
@@ -101,7 +102,7 @@ internal abstract class DescribedSearch<TMove>(int width, int maxStates, IProgre
 }
 
 /// <summary>A broken invariant, and a shortest path to it, one line for each move.</summary>
-public sealed record LogViolation(BrokenInvariant Broken, IReadOnlyList<string> Moves)
+internal sealed record LogViolation(BrokenInvariant Broken, IReadOnlyList<string> Moves)
 {
     public Invariant Invariant => Broken.Invariant;
 

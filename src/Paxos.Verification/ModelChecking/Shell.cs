@@ -1,6 +1,7 @@
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The state of a role in the check. Equal shells have the same future.</summary>
 /// <param name="journal">The state after a restart.</param>

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// The states in the order in which they were found, with their parents. It stores complete states, so it never confuses two of them.

@@ -1,6 +1,7 @@
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 internal sealed record Flight(Place From, Place To, Message Message);
 

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 internal sealed class TraceScenario(Cast cast, IReadOnlyList<TracedMove> moves)
 {
@@ -56,8 +57,8 @@ internal sealed class TraceScenario(Cast cast, IReadOnlyList<TracedMove> moves)
         ? $"retry {who.Node}"
         : cast.PlayerAt(who.Node)! switch
         {
-            { Call: Checking.Call.Propose, Wish: var wish } => $"decide {who.Node} {wish}",
-            { Call: Checking.Call.Read } => $"read {who.Node}",
+            { Call: ModelChecking.Call.Propose, Wish: var wish } => $"decide {who.Node} {wish}",
+            { Call: ModelChecking.Call.Read } => $"read {who.Node}",
             _ => $"learn {who.Node}",
         };
 

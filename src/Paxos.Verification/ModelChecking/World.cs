@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Checking;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// The state of the whole system as a row of numbers: the columns of the acceptors, the shells of the players, the letters between players,

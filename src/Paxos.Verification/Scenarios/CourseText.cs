@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>Writes the course of a run: the numbered steps, and one line for each turn.</summary>
 internal static class CourseText

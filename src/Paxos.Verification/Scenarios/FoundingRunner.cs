@@ -1,6 +1,7 @@
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>Plays a scenario of empty founders, and checks that no two of them take part in different clusters.</summary>
 internal sealed class FoundingRunner : ScenarioRunner, IStage

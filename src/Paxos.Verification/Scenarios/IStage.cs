@@ -1,6 +1,7 @@
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>The environment of the roles in a scenario.</summary>
 internal interface IStage

@@ -1,8 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.TestKit.Charts;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 internal sealed class LogExpectations(LogScene scene)
 {

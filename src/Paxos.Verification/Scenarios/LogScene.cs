@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Simulation;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>The nodes of a replicated log in a scenario, with their network and the invariants.</summary>
 internal sealed class LogScene : IStage

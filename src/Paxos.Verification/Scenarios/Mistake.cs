@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>
 /// A mistake in a log protocol, and the recorded run of a scenario with it. The protocol does not have the mistake. A test adds it to a copy
@@ -10,7 +10,7 @@ namespace Paxos.TestKit.Scenarios;
 /// <param name="Text">One sentence that says what is wrong.</param>
 /// <param name="Source">The projects that had this mistake, or the text that it contradicts.</param>
 /// <param name="Scenario">The name of the built-in scenario that shows it.</param>
-public sealed record Mistake(string Name, string Text, string Source, string Scenario)
+internal sealed record Mistake(string Name, string Text, string Source, string Scenario)
 {
     private const string Indent = "    ";
     private const string Step = "-";

@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>
 /// A part of a run in which messages travel side by side: a step, or a part of <c>run</c>. It is valid until the run goes on.

@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>
 /// A scenario file: steps such as proposals, lost messages and crashes, and the expected course below the line <c>----</c>.
 /// </summary>
-public sealed class Scenario
+internal sealed class Scenario
 {
     public const string Separator = "----";
 
@@ -114,7 +114,7 @@ internal sealed record RunLimits(int Messages, CancellationToken Cancellation)
 internal sealed class RunTooLongException(string message) : Exception(message);
 
 /// <summary>A scenario file is invalid, or a step has no effect. The message names the file and the line.</summary>
-public class ScenarioException(string fileName, int line, string problem) : Exception($"{fileName}:{line}: {problem}")
+internal class ScenarioException(string fileName, int line, string problem) : Exception($"{fileName}:{line}: {problem}")
 {
     public string FileName { get; } = fileName;
 
@@ -125,4 +125,4 @@ public class ScenarioException(string fileName, int line, string problem) : Exce
 }
 
 /// <summary>An expectation of a scenario is not met.</summary>
-public sealed class ExpectationException(string fileName, int line, string problem) : ScenarioException(fileName, line, problem);
+internal sealed class ExpectationException(string fileName, int line, string problem) : ScenarioException(fileName, line, problem);

@@ -1,9 +1,9 @@
 using System.Reflection;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>The built-in scenario files, which teach the protocol.</summary>
-public static class ScenarioLibrary
+internal static class ScenarioLibrary
 {
     private const string Prefix = "Scenarios/";
     private const string MistakePrefix = "Mistakes/";

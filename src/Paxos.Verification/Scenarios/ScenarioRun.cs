@@ -1,9 +1,11 @@
-namespace Paxos.TestKit.Scenarios;
+using Paxos.Verification.Invariants;
+
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>The result of a scenario.</summary>
 /// <param name="End">A line for each node, and the messages that are still in flight.</param>
 /// <param name="Broken">The first broken invariant, or null.</param>
-public sealed record ScenarioRun(
+internal sealed record ScenarioRun(
     Scenario Scenario,
     IReadOnlyList<PlayedStep> Steps,
     IReadOnlyList<string> End,
@@ -17,4 +19,4 @@ public sealed record ScenarioRun(
 }
 
 /// <param name="IsWrong">True if this step broke the first invariant.</param>
-public sealed record PlayedStep(int Number, Step Step, IReadOnlyList<Turn> Turns, bool IsWrong);
+internal sealed record PlayedStep(int Number, Step Step, IReadOnlyList<Turn> Turns, bool IsWrong);

@@ -1,6 +1,7 @@
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>
 /// Plays a scenario on the real roles. A step without an effect is an error, so that a scenario cannot test a fault that never happened.

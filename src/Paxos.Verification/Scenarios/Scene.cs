@@ -1,7 +1,7 @@
 using Paxos.Protocol;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>The roles, the network and the invariants of a scenario about one decision.</summary>
 internal sealed class Scene : IStage
@@ -13,7 +13,7 @@ internal sealed class Scene : IStage
     {
         Network = new Network(limits);
         Configuration = scenario.Configuration;
-        Invariants = new Invariants(Configuration);
+        Invariants = new DecreeInvariants(Configuration);
         var commands = scenario.Steps.Select(step => step.Command).ToList();
         Changes = [.. commands.OfType<Command.Change>().Select(change => change.Next).Distinct()];
         foreach (var next in Changes)
@@ -34,7 +34,7 @@ internal sealed class Scene : IStage
 
     public List<Configuration> Changes { get; }
 
-    public Invariants Invariants { get; }
+    public DecreeInvariants Invariants { get; }
 
     public Network Network { get; }
 

@@ -1,12 +1,13 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>One line of the course: what a role did, or what happened to a message.</summary>
-public sealed record Turn(Cause Cause, IReadOnlyList<Outcome> Outcomes);
+internal sealed record Turn(Cause Cause, IReadOnlyList<Outcome> Outcomes);
 
-public abstract record Cause
+internal abstract record Cause
 {
     private Cause() { }
 
@@ -57,7 +58,7 @@ public abstract record Cause
     public sealed record Noted(string Text, string Caption) : Cause;
 }
 
-public abstract record Outcome
+internal abstract record Outcome
 {
     private Outcome() { }
 

@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Simulates a cluster on one thread in virtual time. The roles are the real ones. A seed determines all faults of network, disks and
 /// processes. The invariants are checked after every step.
 /// </summary>
-public sealed class LogSimulation
+internal sealed class LogSimulation
 {
     private readonly SimulatedNetwork network;
     private readonly List<string> trace = [];

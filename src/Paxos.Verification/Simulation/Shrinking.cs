@@ -1,10 +1,10 @@
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Reduces a storm that breaks an invariant to fewer faults (delta debugging: Zeller and Hildebrandt, 2002), a smaller cluster and a better
 /// network.
 /// </summary>
-public static class Shrinking
+internal static class Shrinking
 {
     // Each change of a storm changes the random numbers after it, so each smaller storm gets several seeds.
     private const int Chances = 4;

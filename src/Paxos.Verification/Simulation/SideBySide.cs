@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Adds a state machine to another one on the same log. Runs without the added machine do not use this class, so their snapshots stay the

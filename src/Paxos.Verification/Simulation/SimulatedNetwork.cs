@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>The links between the nodes. Each direction can be cut separately.</summary>
 internal sealed class SimulatedNetwork(SimulationOptions options, Random random)

@@ -1,12 +1,12 @@
 using System.Text.Json.Serialization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>The settings of a simulation. The defaults are small, so that rare events happen within a run.</summary>
-public sealed record SimulationOptions
+internal sealed record SimulationOptions
 {
     /// <summary>1 to 9. Their names are a, b, c and so on.</summary>
     public int Voters { get; init; } = 3;

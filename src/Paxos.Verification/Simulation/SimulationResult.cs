@@ -1,5 +1,5 @@
-using Paxos.TestKit.Protocols;
-namespace Paxos.TestKit.Simulation;
+using Paxos.Verification.Invariants;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>The result of a simulation. The same seed and options give the same result.</summary>
 /// <param name="Broken">The broken invariant that ended the run, or null.</param>
@@ -8,7 +8,7 @@ namespace Paxos.TestKit.Simulation;
 /// <param name="Steps">The number of messages, writes, timers and other steps.</param>
 /// <param name="Faults">The faults that happened before the end.</param>
 /// <param name="Trace">One line for each event, if <see cref="SimulationOptions.IsTraced"/> is set.</param>
-public sealed record SimulationResult(
+internal sealed record SimulationResult(
     int Seed,
     BrokenLogInvariant? Broken,
     IReadOnlyDictionary<string, int> Sometimes,

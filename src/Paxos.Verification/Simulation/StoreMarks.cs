@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal static class StoreMarks
 {

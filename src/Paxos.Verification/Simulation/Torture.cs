@@ -1,16 +1,16 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
-public sealed record TortureProgress(int Seeds, long Steps);
+internal sealed record TortureProgress(int Seeds, long Steps);
 
 /// <summary>The result of a campaign.</summary>
 /// <param name="First">The first seed. The others follow it.</param>
 /// <param name="Sometimes">How often each fault and rare event happened, including those that never did.</param>
 /// <param name="Broken">The result of the lowest seed that broke an invariant, or null.</param>
-public sealed record TortureResult(
+internal sealed record TortureResult(
     int First, int Seeds, long Steps, TimeSpan Elapsed, IReadOnlyDictionary<string, int> Sometimes, SimulationResult? Broken)
 {
     /// <summary>The faults and rare events that never happened, and so were not tested.</summary>
@@ -18,7 +18,7 @@ public sealed record TortureResult(
 }
 
 /// <summary>Runs storms with consecutive seeds, until there were enough steps or an invariant is broken.</summary>
-public static class Torture
+internal static class Torture
 {
     /// <param name="steps">No new storm begins after this number of steps.</param>
     /// <param name="cores">The number of storms that run at the same time. It does not change which broken seed is found.</param>

@@ -1,3 +1,5 @@
+using Paxos.TestKit.AkkaCluster.Rewriting;
+
 namespace Paxos.TestKit.AkkaCluster.Tests;
 
 [Trait("Tier", "ci")]

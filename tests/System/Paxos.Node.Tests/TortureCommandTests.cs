@@ -1,5 +1,5 @@
 using Paxos.Node.Commands;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Simulation;
 
 namespace Paxos.Node.Tests;
 

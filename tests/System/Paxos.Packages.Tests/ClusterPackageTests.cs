@@ -50,6 +50,8 @@ public sealed class ClusterPackageTests(Packages packages)
 
         var runs = await File.ReadAllLinesAsync(Path.Combine(output, "runs.txt"));
         Assert.Equal([runs[0], runs[0]], runs);
+        Assert.Contains("Paxos.TestKit.dll", rewritten, StringComparison.Ordinal);
+        Assert.DoesNotContain("Paxos.Verification.dll", rewritten, StringComparison.Ordinal);
         Assert.Equal(rewritten, Digests(output, "*.dll"));
         await packages.RunAsync(app, [.. publish, "--no-build"]);
         Assert.Equal(before, (Digests(Path.Combine(app, "bin")), Digests(FolderOfAkka(app))));

@@ -14,8 +14,7 @@ public sealed class PublicApiTests
     public static readonly string[] Names =
     [
         "Paxos.Actors", "Paxos.AspNetCore", "Paxos.Coordination", "Paxos.Hosting", "Paxos.Protocol", "Paxos.Remoting", "Paxos.TestKit",
-        "Paxos.TestKit.Cluster", "Paxos.TestKit.Hosting", "Paxos.TestKit.Xunit2", "Paxos.TestKit.Xunit3", "Paxos.Verification",
-        "Paxos.ZooKeeper",
+        "Paxos.TestKit.Cluster", "Paxos.TestKit.Hosting", "Paxos.TestKit.Xunit2", "Paxos.TestKit.Xunit3", "Paxos.ZooKeeper",
     ];
 
     // One project cannot use both versions of xUnit. Paxos.TestKit.Xunit3 has the source of Paxos.TestKit.Xunit2.

@@ -1,5 +1,6 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Tests;
 
@@ -14,7 +15,7 @@ public sealed class InvariantsTests
     private static readonly Value Blue = Value.FromUtf8("blue");
     private static readonly Value Green = Value.FromUtf8("green");
 
-    private readonly Invariants invariants = new(
+    private readonly DecreeInvariants invariants = new(
         new Configuration(1, [new Member(A, default), new Member(B, default), new Member(C, default)], []));
 
     public InvariantsTests()

@@ -1,8 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors.Settings;
-using Paxos.TestKit.Checking;
-using Paxos.TestKit.Checking.Log;
+using Paxos.Verification.ModelChecking;
 
 namespace Paxos.Node.Commands;
 

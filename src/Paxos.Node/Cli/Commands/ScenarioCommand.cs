@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Paxos.Actors.Settings;
-using Paxos.TestKit.Charts;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Rendering;
+using Paxos.Verification.Scenarios;
 using Command = System.CommandLine.Command;
 
 namespace Paxos.Node.Commands;

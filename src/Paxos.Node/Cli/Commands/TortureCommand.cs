@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors.Settings;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Simulation;
 
 namespace Paxos.Node.Commands;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Paxos.Actors.Storage;
-using Paxos.TestKit.Campaign;
 using Paxos.TestKit.Runtime;
+using Paxos.Verification.Campaign;
 using static System.FormattableString;
 
 namespace Paxos.Node.Commands;

@@ -5,7 +5,7 @@ using Paxos.Actors.Decisions;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 using Paxos.Coordination;
-using Paxos.TestKit.Animations;
+using Paxos.Verification.Rendering;
 using Paxos.ZooKeeper.Apache;
 
 namespace Paxos.Node.Http;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Paxos.Actors.Settings;
-using Paxos.TestKit.Animations;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Rendering;
+using Paxos.Verification.Scenarios;
 
 namespace Paxos.Node.Http;
 

@@ -3,7 +3,7 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 internal enum Outcome
 {

@@ -1,10 +1,9 @@
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Runtime;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Lets clients compete for the same decisions. All get one value, which some client has proposed and was not refused.</summary>
 internal sealed class Decisions(World world)

@@ -1,6 +1,6 @@
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Checks that each lock, leadership and lease has one holder at a time, and that each holder has a higher token than the last.</summary>
 internal sealed class Holders(World world)

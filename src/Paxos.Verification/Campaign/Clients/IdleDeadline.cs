@@ -4,9 +4,9 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Registers;
 using Paxos.Coordination;
 using Paxos.Protocol;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>
 /// Checks that a deadline comes in an idle group whose leaders change: never early, and at most two seconds and an election later for each

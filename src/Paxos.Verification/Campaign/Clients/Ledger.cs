@@ -3,7 +3,7 @@ using System.Text;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>
 /// A state machine as an app would write it. It appends each number and returns its position. <see cref="Take"/> asks for a lock that

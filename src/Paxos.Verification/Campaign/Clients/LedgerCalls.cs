@@ -2,9 +2,9 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Appends to the <see cref="Ledger"/> with and without idempotency keys, and in sessions. Each command is applied at most once.</summary>
 internal sealed class LedgerCalls(World world, Holders holders)

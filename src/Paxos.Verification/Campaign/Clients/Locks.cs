@@ -4,9 +4,9 @@ using Akka.Coordination;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Coordination;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Uses locks, elections and Akka.NET's leases. A call returns only what is held, a loss is told, and a cancelled call keeps nothing.</summary>
 internal sealed class Locks(World world, Holders holders)

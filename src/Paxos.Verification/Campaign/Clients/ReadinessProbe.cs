@@ -1,8 +1,8 @@
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Checks that ready means serving: in a calm, a read succeeds at a node that is ready for as long as the read takes.</summary>
 internal sealed class ReadinessProbe(World world)

@@ -1,6 +1,6 @@
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>What clients were told about calls that each leave one numbered mark in the cluster.</summary>
 /// <param name="what">The name of such a call, for messages.</param>

@@ -3,9 +3,9 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
 using Paxos.Actors.Registers;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>
 /// In each process, one actor writes registers of its own through a <see cref="PaxosGateway"/>. A write that was given up must not take

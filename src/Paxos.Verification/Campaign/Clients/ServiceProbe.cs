@@ -1,8 +1,8 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Coordination;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Makes each kind of call in an app, and ends the run if one fails.</summary>
 internal sealed class ServiceProbe(World world, Client app)

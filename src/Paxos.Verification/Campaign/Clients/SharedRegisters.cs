@@ -2,10 +2,11 @@ using System.Text;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Simulation;
+using Paxos.TestKit.Histories;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Simulation;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Reads, writes and watches a few registers from all clients. Calls are linearizable, and a watch misses nothing between resets.</summary>
 internal sealed class SharedRegisters(World world)

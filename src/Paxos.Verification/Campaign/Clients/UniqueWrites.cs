@@ -2,9 +2,9 @@ using System.Globalization;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Writes each register once. An acknowledged write is durable, a refused one is absent, and an applied one is answered promptly.</summary>
 internal sealed class UniqueWrites(World world)

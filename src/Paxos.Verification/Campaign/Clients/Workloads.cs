@@ -2,11 +2,10 @@ using System.Text;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Runtime;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Simulation;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Runs all kinds of calls in each process, and checks at the end what the clients were told.</summary>
 internal sealed class Workloads

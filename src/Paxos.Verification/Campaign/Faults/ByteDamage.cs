@@ -1,7 +1,7 @@
 using Paxos.Actors.Storage;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Damages one file of a node that is down, as a bad disk does.</summary>
 internal static class ByteDamage

@@ -1,6 +1,6 @@
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Makes random faults happen, one or two at a time, with calms between them. Each fault ends by itself.</summary>
 internal sealed class Nemesis(World world, Site site, UnreliableNetwork network)

@@ -3,7 +3,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Makes a minority of a ready cluster sick. Its nodes stay up, and answer pings.</summary>
 /// <remarks>Invariant: while a connected majority has been healthy for some seconds, each call of an app succeeds.</remarks>

@@ -4,7 +4,7 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>The records that the roles of a node would get from its journals. It changes no file of the node.</summary>
 internal sealed class StoredRecords

@@ -3,7 +3,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Runtime;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>What a fault does to the messages from some processes to others.</summary>
 internal enum LinkFault

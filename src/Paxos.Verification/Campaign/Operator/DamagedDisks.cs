@@ -1,9 +1,9 @@
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Storage;
-using Paxos.TestKit.Protocols;
 using Paxos.TestKit.Runtime;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>
 /// Damages the stored bytes of a member, which must then refuse, or have everything that it has acknowledged. This fault belongs to the

@@ -4,7 +4,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Offline;
 using Paxos.Protocol;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Takes backups, and begins a new cluster after all nodes of the old one were lost.</summary>
 internal sealed class Disasters(World world, Site site, Workloads workloads, UnreliableNetwork network)

@@ -1,8 +1,8 @@
 using Paxos.Actors.Monitoring;
-using Paxos.TestKit.Protocols;
 using Paxos.TestKit.Runtime;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Starts, wipes and ends nodes that all have the same settings, as an orchestrator does. Nobody types a command.</summary>
 internal sealed class Fleet(World world, Site site)

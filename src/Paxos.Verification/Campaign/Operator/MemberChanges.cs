@@ -3,7 +3,7 @@ using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Changes the members as the manual says: one change at a time, repeated until the status shows that it has settled.</summary>
 internal sealed class MemberChanges(World world, Site site)

@@ -1,10 +1,10 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Offline;
-using Paxos.TestKit.Protocols;
 using Paxos.TestKit.Runtime;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>
 /// What orchestrators do to a self-healing cluster, with the checks of its four invariants. These are about a single fault, so each mishap

@@ -1,6 +1,6 @@
 using Paxos.Actors.Monitoring;
 
-namespace Paxos.TestKit.Campaign;
+namespace Paxos.Verification.Campaign;
 
 /// <summary>Does random maintenance, one task after the other, while faults happen.</summary>
 internal sealed class Operator(World world, Site site, Disasters disasters, DamagedDisks damage)

@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Protocols;
+namespace Paxos.Verification.Invariants;
 
 /// <summary>What the events in a journal say, in a form for people.</summary>
 internal sealed class DiskContents
@@ -72,4 +72,4 @@ internal sealed class DiskContents
 
 /// <summary>Something that a node remembers, such as a promise.</summary>
 /// <param name="Ballot">A ballot, or a term.</param>
-public sealed record Fact(string Name, string? Value, string? Ballot = null);
+internal sealed record Fact(string Name, string? Value, string? Ballot = null);

@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 
-namespace Paxos.TestKit.Protocols;
+namespace Paxos.Verification.Invariants;
 
 /// <summary>
 /// Watches the messages and journals of one log. It checks the invariants that only one protocol has, and tells <see cref="LogInvariants"/>

@@ -1,7 +1,7 @@
-namespace Paxos.TestKit.Protocols;
+namespace Paxos.Verification.Invariants;
 
 /// <summary>The invariants of a replicated log. They must hold in every state that a run can reach.</summary>
-public enum LogInvariant
+internal enum LogInvariant
 {
     /// <summary>No two learners learn different entries for one slot, and no node says that a different entry is chosen.</summary>
     Agreement,
@@ -92,7 +92,7 @@ public enum LogInvariant
 }
 
 /// <param name="What">The nodes, slots, ballots and entries that broke the invariant.</param>
-public sealed record BrokenLogInvariant(LogInvariant Invariant, string What) : Breach(What)
+internal sealed record BrokenLogInvariant(LogInvariant Invariant, string What) : Breach(What)
 {
     public override string ToString() => $"{Invariant} is broken: {What}";
 }

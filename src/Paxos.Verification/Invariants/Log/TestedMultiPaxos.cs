@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 
-namespace Paxos.TestKit.Protocols;
+namespace Paxos.Verification.Invariants;
 
 /// <inheritdoc/>
 internal sealed class TestedMultiPaxos : TestedProtocol
@@ -53,27 +53,6 @@ internal sealed class TestedMultiPaxos : TestedProtocol
         _ => null,
     };
 
-    public override string? Say(Message message) => message switch
-    {
-        Prepare m => $"Prepare({m.Ballot}, {m.From}-)",
-        Promise m => $"Promise({m.Ballot}{Say(m.Accepted.AsSpan())}{(m.Next > 0 ? ", more" : "")})",
-        // The chart shows the voters where the receiver accepts the entry.
-        Accept { Entry.Kind: EntryKind.Configuration } m => $"Accept({m.Ballot}, {m.Slot})",
-        Accept m => $"Accept({m.Ballot}, {m.Slot}: {LogWords.Say(m.Entry)})",
-        Nack m => $"Nack(promised {m.Promised})",
-        _ => null,
-    };
-
-    public override string? Say(Event @event) => @event switch
-    {
-        Promised e => $"promised {e.Ballot}",
-        EntryAccepted e => $"{e.Slot}: {LogWords.Say(e.Entry)}",
-        EntryLearned { Entry.Kind: EntryKind.Configuration } e => $"learned {e.Slot}",
-        EntryLearned e => $"learned {e.Slot}: {LogWords.Say(e.Entry)}",
-        LogTrimmed e => $"let go of 1-{e.Through}",
-        _ => null,
-    };
-
     public override void Read(Event @event, DiskContents disk)
     {
         switch (@event)
@@ -93,11 +72,4 @@ internal sealed class TestedMultiPaxos : TestedProtocol
                 break;
         }
     }
-
-    private static string Say(ReadOnlySpan<Proposal> accepted) => accepted switch
-    {
-        [] => "",
-        [var one] => $", {one.Slot}: {LogWords.Say(one.Entry)}",
-        [var first, .., var last] => $", {first.Slot} to {last.Slot}",
-    };
 }

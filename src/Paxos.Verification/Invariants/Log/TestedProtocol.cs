@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Protocols;
+namespace Paxos.Verification.Invariants;
 
 /// <summary>
-/// A log protocol, with what the simulator, scenarios, charts and the exhaustive check must know about it. To test another protocol, add it
+/// A log protocol, with what the simulator, scenarios and the exhaustive check must know about it. To test another protocol, add it
 /// to <see cref="All"/>.
 /// </summary>
 internal abstract class TestedProtocol
@@ -74,12 +74,6 @@ internal abstract class TestedProtocol
 
     /// <summary>The slot that a message is about. Null: it is about none or several, or belongs to another protocol.</summary>
     public abstract ulong? SlotOf(Message message);
-
-    /// <summary>A short text for charts. Null: the message belongs to another protocol, or its own text is short enough.</summary>
-    public abstract string? Say(Message message);
-
-    /// <inheritdoc cref="Say(Message)"/>
-    public abstract string? Say(Event @event);
 
     /// <summary>Adds an event of a journal to what people see of the disk.</summary>
     public virtual void Read(Event @event, DiskContents disk) { }

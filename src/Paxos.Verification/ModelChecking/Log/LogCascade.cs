@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Checking.Log;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Makes one move at a node. It runs the real roles of the protocol behind real outboxes, until they have handled all messages that they

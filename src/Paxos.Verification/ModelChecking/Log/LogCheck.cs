@@ -1,4 +1,6 @@
-namespace Paxos.TestKit.Checking.Log;
+using Paxos.Verification.Invariants;
+
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Visits every state that a log protocol can reach within a bound, and checks every <see cref="Invariant"/> in each. It runs the classes
@@ -9,7 +11,7 @@ namespace Paxos.TestKit.Checking.Log;
 /// Retries need no timer, because a message that was sent may arrive again. Between two moves, a learner forgets which nodes it has asked.
 /// If it is told that entries are missing, it immediately asks the node that has them.
 /// </remarks>
-public static class LogCheck
+internal static class LogCheck
 {
     /// <exception cref="ArgumentException">The options are out of range.</exception>
     public static LogCheckResult Run(LogCheckOptions options, IProgress<CheckProgress>? progress = null)

@@ -1,10 +1,10 @@
-namespace Paxos.TestKit.Checking.Log;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// The bounds of an exhaustive check of the log. The check visits every state within them. Nodes a, b and c vote. If the configuration
 /// changes, there is also a node d. Everything that a leader proposes after the last slot is lost.
 /// </summary>
-public sealed record LogCheckOptions
+internal sealed record LogCheckOptions
 {
     /// <summary>The protocol that keeps the log: its name in the simulator and in scenario files.</summary>
     public string Protocol { get; init; } = "paxos";

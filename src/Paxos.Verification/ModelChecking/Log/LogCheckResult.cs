@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Paxos.TestKit.Checking.Log;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The result of an exhaustive check of the log.</summary>
 /// <param name="States">The number of different states that were visited.</param>
@@ -9,7 +9,7 @@ namespace Paxos.TestKit.Checking.Log;
 /// <param name="IsComplete">
 /// True if every state within the bounds was visited. Then there is no violation, and the maximum number of states was not reached.
 /// </param>
-public sealed record LogCheckResult(
+internal sealed record LogCheckResult(
     LogCheckOptions Options,
     int States,
     long Transitions,

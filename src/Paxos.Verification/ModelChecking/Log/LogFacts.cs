@@ -1,7 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Log;
+namespace Paxos.Verification.ModelChecking;
 
 internal enum FactKind
 {

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Checking.Log;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Runs the learner of a node during one move, with its snapshots. Between two moves, the learner forgets what it has asked other nodes, so

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Log;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>A durable snapshot. Slot 0: there is none.</summary>
 internal readonly record struct LogSnapshot(ulong Slot, Value State);

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Log;
+namespace Paxos.Verification.ModelChecking;
 
 internal enum LogMove
 {
@@ -20,7 +20,7 @@ internal enum LogMove
     Read,
 }
 
-/// <summary>A message in the network of the check. The network is a set, as described at <see cref="Checking.Letter"/>.</summary>
+/// <summary>A message in the network of the check. The network is a set, as described at <see cref="Letter"/>.</summary>
 internal readonly record struct LogLetter(int From, int To, Message Message);
 
 /// <summary>The result of a move at a node.</summary>

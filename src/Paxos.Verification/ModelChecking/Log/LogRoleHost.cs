@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Checking.Log;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>Runs a role of a node during one move, with its outbox and its journal.</summary>
 internal sealed class LogRoleHost : IHost

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Checking.Moves;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The log has put the configuration of this epoch in force.</summary>
-internal sealed record InForce(int Epoch) : Message;
+internal sealed record EpochInForce(int Epoch) : Message;
 
 internal sealed record BeginRead : Message;
 

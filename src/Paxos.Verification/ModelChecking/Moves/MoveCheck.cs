@@ -1,12 +1,13 @@
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Moves;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Visits every state that decisions can reach within a bound while their voters change, and checks the invariants across all epochs. It
 /// runs the classes that run in production. Messages and new configurations arrive in any order, and nodes crash at any point.
 /// </summary>
-public static class MoveCheck
+internal static class MoveCheck
 {
     /// <exception cref="ArgumentException">The options are out of range.</exception>
     public static MoveCheckResult Run(MoveCheckOptions options, IProgress<CheckProgress>? progress = null)
@@ -53,7 +54,7 @@ public static class MoveCheck
                 if (cast.Reads(place))
                     Post(model.Id(new MoveLetter(default, place, new BeginRead())));
                 for (var epoch = 2; epoch <= cast.Configurations.Length; epoch++)
-                    Post(model.Id(new MoveLetter(default, place, new InForce(epoch))));
+                    Post(model.Id(new MoveLetter(default, place, new EpochInForce(epoch))));
             }
         }
 

@@ -1,10 +1,10 @@
-namespace Paxos.TestKit.Checking.Moves;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// The bounds of an exhaustive check of one decision whose voters change. The first voters are a, b, and so on. Each change removes the
 /// first voter, and adds the node with the next name.
 /// </summary>
-public sealed record MoveCheckOptions
+internal sealed record MoveCheckOptions
 {
     /// <summary>The number of voters in the first epoch. 1 to 4.</summary>
     public int Voters { get; init; } = 3;

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Paxos.TestKit.Checking.Moves;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The result of an exhaustive check in which the voters change.</summary>
 /// <param name="Transitions">The number of moves that were tried.</param>
@@ -9,7 +9,7 @@ namespace Paxos.TestKit.Checking.Moves;
 /// The number of states in which a quorum has opened the last epoch. 0: the check proves nothing about changes of voters.
 /// </param>
 /// <param name="IsComplete">True if every state within the bounds was visited, and all invariants hold.</param>
-public sealed record MoveCheckResult(
+internal sealed record MoveCheckResult(
     MoveCheckOptions Options,
     int States,
     long Transitions,

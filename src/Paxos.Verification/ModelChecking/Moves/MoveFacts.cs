@@ -1,7 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Moves;
+namespace Paxos.Verification.ModelChecking;
 
 internal enum MoveFactKind
 {

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Checking.Moves;
+namespace Paxos.Verification.ModelChecking;
 
 internal sealed class MoveModel(MoveCast cast, MoveFacts facts)
 {
@@ -88,7 +88,7 @@ internal sealed class MoveModel(MoveCast cast, MoveFacts facts)
         var knows = reader.Value() is not null;
         return message switch
         {
-            InForce m => epochs.OpenEpoch >= m.Epoch && (node.Proposer is null || node.ProposerEpoch >= m.Epoch),
+            EpochInForce m => epochs.OpenEpoch >= m.Epoch && (node.Proposer is null || node.ProposerEpoch >= m.Epoch),
             BeginRead => node.Proposer is null || BallotOf(node) != Ballot.None,
             Copy m => epochs.OpenEpoch > m.Epoch || (epochs.OpenEpoch == m.Epoch && epochs.VotingEpoch == 0),
             Copies m => epochs.OpenEpoch >= m.Epoch

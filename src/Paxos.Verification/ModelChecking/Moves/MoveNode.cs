@@ -1,6 +1,7 @@
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Moves;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The state of a node: the canonical bytes of its roles, and of the roles that its journal would restore.</summary>
 internal sealed class MoveNode(

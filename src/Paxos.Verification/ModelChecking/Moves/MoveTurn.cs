@@ -1,8 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Checking.Moves;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Handles one message at a node with the real roles. The node has one journal. In production there are several, and the hosts make sure
@@ -57,7 +58,7 @@ internal sealed class MoveTurn(MoveCast cast, MoveNode before, int writes)
     {
         switch (message)
         {
-            case InForce m:
+            case EpochInForce m:
                 var next = cast.Configurations[m.Epoch - 1];
                 epochs.Move(next, effects);
                 MoveProposer(next);

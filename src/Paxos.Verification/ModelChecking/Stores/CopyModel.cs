@@ -1,7 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Stores;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The nodes of a <see cref="CopySearch"/>, and its invariants. It numbers states and letters, and runs each turn once.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Stores;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Checks the replication of the stores and the copy at a change of the voters. A cursor never passes a row that its store lacks, and a

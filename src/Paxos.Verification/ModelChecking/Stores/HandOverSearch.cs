@@ -1,7 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Stores;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>
 /// Checks that one node looks like a single acceptor that forgets nothing, while a name moves from its acceptor to its learner. Three

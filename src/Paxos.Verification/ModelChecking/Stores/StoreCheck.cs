@@ -1,7 +1,7 @@
 using System.Globalization;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Checking.Stores;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The bounds of an exhaustive check of the store of decisions. Each limit counts the events of one run on all nodes.</summary>
 internal sealed record StoreCheckOptions

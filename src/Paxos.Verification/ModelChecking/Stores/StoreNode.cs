@@ -1,7 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Stores;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>The state of a node with an acceptor, a learner and <see cref="Protocol.SingleDecree.Epochs"/>.</summary>
 internal sealed record StoreNode(Member Self, PromiseBlocks? Blocks = null)

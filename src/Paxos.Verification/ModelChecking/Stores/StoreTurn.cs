@@ -1,7 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Checking.Stores;
+namespace Paxos.Verification.ModelChecking;
 
 /// <summary>Restores the roles of a node, and gives one of them an input. What a role tells another role becomes a letter.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Animations;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>
 /// A run of a scenario as a series of pictures. The real protocol has run, and all texts are ready. So a page can show the run without
@@ -9,7 +9,7 @@ namespace Paxos.TestKit.Animations;
 /// </summary>
 /// <param name="Protocol"><c>paxos</c> or <c>raft</c>. Null: the scenario is about one decision.</param>
 /// <param name="Steps">The lines of the scenario, without comments.</param>
-public sealed record Animation(
+internal sealed record Animation(
     string Title,
     IReadOnlyList<string> Introduction,
     string? Protocol,
@@ -37,7 +37,7 @@ public sealed record Animation(
     }
 }
 
-public sealed record AnimatedNode(string Id, bool Votes);
+internal sealed record AnimatedNode(string Id, bool Votes);
 
 /// <summary>What happened since the frame before.</summary>
 /// <param name="Step">The number of the step. 0: the beginning.</param>
@@ -54,7 +54,7 @@ public sealed record AnimatedNode(string Id, bool Votes);
 /// <param name="Chosen">
 /// For one decision: the value that a majority of disks holds at one ballot, even if no node knows this yet.
 /// </param>
-public sealed record Frame(
+internal sealed record Frame(
     int Step,
     string Line,
     IReadOnlyList<string> Comments,
@@ -84,7 +84,7 @@ public sealed record Frame(
 /// <param name="Value">The value or the entries that the message carries.</param>
 /// <param name="Text">The whole message.</param>
 /// <param name="Selector">Selects this message in a line such as <c>drop Prepare a->b</c>.</param>
-public sealed record AnimatedMessage(
+internal sealed record AnimatedMessage(
     int Id, string From, string To, string Label, string? Ballot, string? Value, string Text, string Selector);
 
 /// <param name="Standing">How the node takes part in elections, such as "leads". Null: there are no leaders, or the node is down.</param>
@@ -92,7 +92,7 @@ public sealed record AnimatedMessage(
 /// <param name="Disk">What survives a crash, without the log.</param>
 /// <param name="Writing">What is not on disk yet.</param>
 /// <param name="Log">The last slots of the log on disk.</param>
-public sealed record NodePicture(
+internal sealed record NodePicture(
     string Id,
     bool IsUp,
     string? Standing,
@@ -104,4 +104,4 @@ public sealed record NodePicture(
 /// <param name="Ballot">The ballot or the term of the entry. Null: the node only knows that the entry is chosen.</param>
 /// <param name="IsChosen">A quorum of disks holds the entry, even if no node knows this yet.</param>
 /// <param name="IsApplied">This node has applied the entry.</param>
-public sealed record SlotPicture(ulong Slot, string? Ballot, string Text, bool IsChosen, bool IsApplied);
+internal sealed record SlotPicture(ulong Slot, string? Ballot, string Text, bool IsChosen, bool IsApplied);

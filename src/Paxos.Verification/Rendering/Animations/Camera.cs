@@ -1,10 +1,10 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Charts;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Animations;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>Makes a frame of each moment of a run.</summary>
 internal sealed class Camera(Scenario scenario)

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Animations;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>Explains one decision.</summary>
 internal sealed class DecreeNarrator(Configuration configuration) : Narrator

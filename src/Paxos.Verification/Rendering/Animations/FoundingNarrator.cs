@@ -1,6 +1,6 @@
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Animations;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>Explains the founding of a cluster.</summary>
 internal sealed class FoundingNarrator : Narrator

@@ -1,10 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Charts;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Animations;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>Explains what every log protocol has: clients, leaders, and entries that are applied.</summary>
 internal abstract class LogNarrator : Narrator

@@ -2,10 +2,11 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.Protocol.Raft;
-using Paxos.TestKit.Protocols;
+using Paxos.TestKit.Charts;
+using Paxos.Verification.Invariants;
 using Decree = Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Animations;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>What an animation writes on a message.</summary>
 internal static class MessageWords

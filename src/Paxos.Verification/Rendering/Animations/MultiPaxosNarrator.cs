@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Animations;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>Explains a log with Multi-Paxos.</summary>
 internal sealed class MultiPaxosNarrator : LogNarrator

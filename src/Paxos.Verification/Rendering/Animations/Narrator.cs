@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.TestKit.Charts;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Animations;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>A sentence about a node. If several nodes do the same, they share a sentence.</summary>
 /// <param name="Who">Default: the sentence has no node as its subject.</param>

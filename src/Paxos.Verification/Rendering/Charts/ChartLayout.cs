@@ -1,9 +1,10 @@
 using System.Globalization;
 using Paxos.Protocol;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Scenarios;
+using Paxos.TestKit.Charts;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>
 /// Gives each message, note and caption of a run a row, so that nothing overlaps. Independent events may share a row. Both drawings use

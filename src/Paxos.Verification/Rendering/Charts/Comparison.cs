@@ -1,8 +1,9 @@
 using System.Text.RegularExpressions;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Scenarios;
+using Paxos.TestKit.Charts;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>
 /// Two runs of one scenario, step by step. It only has what all protocols have: leaders, applied entries and answers, but no messages or

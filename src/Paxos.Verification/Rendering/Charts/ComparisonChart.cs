@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>Shows two runs of one scenario side by side, and marks the steps in which they differ.</summary>
-public static class ComparisonChart
+internal static class ComparisonChart
 {
     // The column with the step numbers.
     private const int Gutter = 5;

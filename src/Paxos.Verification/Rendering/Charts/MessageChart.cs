@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>Draws a run for a terminal. Each node has a lane, and time runs downwards.</summary>
-public static class MessageChart
+internal static class MessageChart
 {
     // Longer lines of prose are hard to read.
     private const int MaxLine = 84;

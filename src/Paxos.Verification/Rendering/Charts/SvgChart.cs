@@ -1,9 +1,9 @@
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Verification.Rendering;
 
 /// <summary>Draws a run as an SVG picture with a light and a dark theme. Each node has a lane, and time runs downwards.</summary>
-public static class SvgChart
+internal static class SvgChart
 {
     public static string Render(ScenarioRun run) => new SvgDrawing(new ChartLayout(run), run).Draw();
 }

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Xml.Linq;
-using Paxos.TestKit.Scenarios;
+using Paxos.TestKit.Charts;
+using Paxos.Verification.Scenarios;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Verification.Rendering;
 
 internal sealed class SvgDrawing
 {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Verification.Rendering;
 
 internal sealed class TextDrawing
 {

@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Verification.Rendering;
 
 internal static class Wrapping
 {

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>Connects the <see cref="Epochs"/> of a node to its only acceptor, for the scenarios and the model checker.</summary>
 internal static class EpochEffects

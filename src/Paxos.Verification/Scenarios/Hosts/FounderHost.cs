@@ -1,7 +1,8 @@
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>Hosts the <see cref="Formation"/> of one data directory in a scenario. Its writes are durable at once.</summary>
 internal sealed class FounderHost(Member self, Configuration founders, IStage stage) : RoleHost(new Place(self.Id, Role.Acceptor), stage)

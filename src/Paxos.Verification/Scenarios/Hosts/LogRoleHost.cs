@@ -1,8 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>Hosts a role of a replicated log in a scenario.</summary>
 internal sealed class LogRoleHost(Place place, NodeHost node, LogScene scene, Func<ILogRole> create) : RoleHost(place, scene)

@@ -1,10 +1,10 @@
 using Paxos.Protocol;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>A message in flight.</summary>
-public sealed record Packet(NodeId From, NodeId To, Message Message)
+internal sealed record Packet(NodeId From, NodeId To, Message Message)
 {
     public string Kind => Message.GetType().Name;
 

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>
 /// Hosts the acceptor and the <see cref="Epochs"/> of a node whose voters change. Both write to one journal, so an answer waits for all

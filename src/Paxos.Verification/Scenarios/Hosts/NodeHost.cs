@@ -2,9 +2,10 @@ using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
+using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>
 /// A node of a replicated log in a scenario. Messages between its roles arrive at once, and the course does not show them.

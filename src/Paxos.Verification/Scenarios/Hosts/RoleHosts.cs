@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 internal abstract class DecreeHost(Place place, Scene scene) : RoleHost(place, scene)
 {

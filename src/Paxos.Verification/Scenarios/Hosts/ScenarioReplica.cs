@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>The registers of a node.</summary>
 /// <param name="applying">Called before an entry is applied.</param>

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Simulation;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>The snapshots of a node in a scenario. They are written at once.</summary>
 /// <param name="written">Called with the slot and the size of each snapshot of this node.</param>

@@ -1,14 +1,15 @@
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <summary>A line of a scenario file.</summary>
 /// <param name="Line">Counted from 1.</param>
 /// <param name="Text">The command without its comment.</param>
 /// <param name="Comments">The comments above and after the command.</param>
-public sealed record Step(int Line, string Text, IReadOnlyList<string> Comments, Command Command);
+internal sealed record Step(int Line, string Text, IReadOnlyList<string> Comments, Command Command);
 
-public abstract record Command
+internal abstract record Command
 {
     private protected Command() { }
 
@@ -60,7 +61,7 @@ public abstract record Command
 /// </summary>
 /// <param name="Argument">A ballot, a slot, or the complete text in the parentheses of the message.</param>
 /// <param name="Role">The only role of the receiver that gets the message.</param>
-public sealed record Selector(string? Kind, string? Argument, NodeId? From, NodeId? To, Role? Role)
+internal sealed record Selector(string? Kind, string? Argument, NodeId? From, NodeId? To, Role? Role)
 {
     public bool IsOne => Kind is not null && From is not null && To is not null;
 }

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
-public abstract record LogCommand : Command
+internal abstract record LogCommand : Command
 {
     private LogCommand() { }
 

@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 internal sealed class LogLanguage(Vocabulary words, bool hasTerms) : ILanguage
 {

@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Scenarios;
+namespace Paxos.Verification.Scenarios;
 
 /// <param name="protocol">The protocol of a log, whatever the file says. Null: the one in the file.</param>
 internal sealed partial class ScenarioParser(string fileName, TestedProtocol? protocol)

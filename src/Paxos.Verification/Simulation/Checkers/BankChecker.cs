@@ -1,7 +1,7 @@
 using Paxos.Protocol;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal sealed class BankChecker(LogInvariants invariants, Marks marks)
 {

@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Leases;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>The state machine of the leases. It reports each change of a holder to the checker.</summary>
 internal sealed class CheckedLeases(LeaseChecker checker) : IStateMachine

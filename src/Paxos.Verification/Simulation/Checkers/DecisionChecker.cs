@@ -1,13 +1,13 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>Checks every decision with the invariants of the exhaustive check.</summary>
 internal sealed class DecisionChecker(LogInvariants invariants, Configuration first, Marks marks)
 {
-    private readonly Dictionary<string, Invariants> instances = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, DecreeInvariants> instances = new(StringComparer.Ordinal);
     private readonly HashSet<string> decided = new(StringComparer.Ordinal);
 
     // The values in Accepts, and the values that a caller was told were never proposed.
@@ -99,7 +99,7 @@ internal sealed class DecisionChecker(LogInvariants invariants, Configuration fi
             invariants.Break(LogInvariant.RefusedIsNotProposed, $"{name}: a caller was told that {value} was not and will not be proposed, and it was");
     }
 
-    private void Look(string name, Action<Invariants> see)
+    private void Look(string name, Action<DecreeInvariants> see)
     {
         var instance = Find(name);
         see(instance);
@@ -108,13 +108,13 @@ internal sealed class DecisionChecker(LogInvariants invariants, Configuration fi
     }
 
     // A log chooses a configuration before decisions use its epoch, so the checks first follow all chosen configurations.
-    private Invariants Find(string name)
+    private DecreeInvariants Find(string name)
     {
         while (invariants.Newest.VoterEpoch > epochs.Count)
             Follow(invariants.InVoterEpoch((uint)epochs.Count + 1));
         if (!instances.TryGetValue(name, out var instance))
         {
-            instances.Add(name, instance = new Invariants(epochs[0]));
+            instances.Add(name, instance = new DecreeInvariants(epochs[0]));
             foreach (var next in epochs.Skip(1))
                 instance.Follow(next);
             Names.Add(name);

@@ -1,7 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
+using Paxos.TestKit.Histories;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Generates random transactions, fenced writes, prefix deletes and session commands, and checks that their answers are linearizable. Both

@@ -1,8 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
+using Paxos.TestKit.Histories;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>A call that concerns the keys of one <see cref="KeySetModel"/>.</summary>
 internal sealed class KeySetOperation(RegisterCommand command, long invokedUs) : ITimedOperation

@@ -1,7 +1,7 @@
 using Paxos.Protocol.Leases;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Checks that no two owners rely on the same lease at the same time, measured by the virtual time, and that each new holder has a higher

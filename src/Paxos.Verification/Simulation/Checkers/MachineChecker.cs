@@ -2,9 +2,9 @@ using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Checks the state machines: no command takes effect twice, nothing expires too early in virtual time, and all snapshots of a slot have

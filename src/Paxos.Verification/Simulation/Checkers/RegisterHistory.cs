@@ -1,9 +1,10 @@
 using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
-using Paxos.TestKit.Protocols;
+using Paxos.TestKit.Histories;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal sealed class RegisterHistory(LogInvariants invariants, Schedule schedule)
 {

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Checks the versions of a group's state machine: each comes into force only after all members have offered it, and all replicas use the

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Changes the members and destroys disks during a storm. In each configuration that may come into force, a quorum keeps its disks,

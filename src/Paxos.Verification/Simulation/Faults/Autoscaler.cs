@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>Starts and destroys the nodes of a cluster that heals itself, and checks what self-healing does. It never changes the members.</summary>
 internal sealed class Autoscaler(LogSimulation world)

@@ -1,7 +1,7 @@
 using Paxos.Protocol.Registers;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Checks that the cluster recovers after the last fault, within <see cref="SimulationOptions.CalmWithin"/>: all members are ready, know

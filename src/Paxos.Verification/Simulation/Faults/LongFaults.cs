@@ -1,6 +1,6 @@
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Faults that outlast idempotency keys or sessions. No other fault happens meanwhile, because the log forgets them only if few slots are

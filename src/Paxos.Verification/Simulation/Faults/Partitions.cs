@@ -1,11 +1,11 @@
 using Paxos.Protocol;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// The ways in which links fail. The partial partitions come from OmniPaxos (EuroSys 2023, section 2), and the bridge from openraft #2080.
 /// </summary>
-public enum PartitionShape
+internal enum PartitionShape
 {
     /// <summary>Two sides that do not hear each other.</summary>
     Split,

@@ -1,6 +1,6 @@
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
-public enum StormFault
+internal enum StormFault
 {
     /// <summary>Links are cut, in one of the <see cref="PartitionShape"/>s.</summary>
     Partition,
@@ -52,4 +52,4 @@ public enum StormFault
 /// <param name="Whom">0 to 1: selects the node. Half of the faults hit a leader.</param>
 /// <param name="How">0 to 1: selects the variant, such as the shape of a partition.</param>
 /// <param name="ForUs">The duration in microseconds.</param>
-public sealed record PlannedFault(long AtUs, StormFault What, double Whom, double How, long ForUs);
+internal sealed record PlannedFault(long AtUs, StormFault What, double Whom, double How, long ForUs);

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal sealed class Storm(LogSimulation world)
 {

@@ -1,13 +1,13 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>A storm that broke an invariant. A replay breaks it again if the protocol has not changed.</summary>
 /// <param name="What">The nodes, slots, ballots and entries that broke it.</param>
 /// <param name="Seed">Determines everything except the faults.</param>
-public sealed record StormFile(LogInvariant Breaks, string What, int Seed, SimulationOptions Options)
+internal sealed record StormFile(LogInvariant Breaks, string What, int Seed, SimulationOptions Options)
 {
     private static readonly JsonSerializerOptions Json = new()
     {

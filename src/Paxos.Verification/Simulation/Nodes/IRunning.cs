@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal interface IRunning
 {

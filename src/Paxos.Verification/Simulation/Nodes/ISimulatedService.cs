@@ -1,6 +1,6 @@
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>A service on the simulated log, with clients of its own. The tests of other projects implement it.</summary>
 internal interface ISimulatedService

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal sealed record OfInstance(string Name, InstanceMessage Message) : Message
 {

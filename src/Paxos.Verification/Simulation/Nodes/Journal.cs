@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>A role's durable events. After a trim, old events are deleted a few at a time.</summary>
 internal sealed class Journal(ILogProtocol protocol)

@@ -1,6 +1,6 @@
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>The settings and the code with which a simulated process has started.</summary>
 /// <param name="LacksCodec">True: the process cannot decode some commands of the bank.</param>

@@ -3,7 +3,7 @@ using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal enum Outcome
 {

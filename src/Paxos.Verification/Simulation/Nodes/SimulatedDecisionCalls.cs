@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Takes the calls about decisions at one node. While the node joins and may not propose yet, a call also goes to one voter after another.

@@ -1,5 +1,5 @@
-using Paxos.TestKit.Protocols;
-namespace Paxos.TestKit.Simulation;
+using Paxos.Verification.Invariants;
+namespace Paxos.Verification.Simulation;
 
 internal sealed class SimulatedDisk(SimulatedNode node, LogSimulation world)
 {

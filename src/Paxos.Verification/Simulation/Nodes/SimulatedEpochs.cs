@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>Runs a node's <see cref="Epochs"/>, and passes votes and pages to its <see cref="SimulatedStore"/>.</summary>
 internal sealed class SimulatedEpochs(SimulatedRole role, Configuration first, Action<Configuration> remember, LogSimulation world)

@@ -3,7 +3,7 @@ using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>Hosts the <see cref="GroupLife"/> of one log for one process, and checks each change that it reports as settled.</summary>
 internal sealed class SimulatedGroupLife : IHost

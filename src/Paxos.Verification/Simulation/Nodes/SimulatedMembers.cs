@@ -5,7 +5,7 @@ using Paxos.Protocol.Log;
 using Paxos.Protocol.Members;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>Changes the members for callers of one simulated node, as a real node does.</summary>
 internal sealed class SimulatedMembers : IHost, IMembershipView

@@ -1,7 +1,8 @@
 using Paxos.Protocol;
+using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Runs a role with its outbox, timers and journal. After a crash, any number of the oldest pending writes may have reached the disk.

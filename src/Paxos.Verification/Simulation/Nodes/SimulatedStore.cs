@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>Runs a node's store of decisions with its learner and its acceptor. Each role has a journal, and can restart alone.</summary>
 internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)

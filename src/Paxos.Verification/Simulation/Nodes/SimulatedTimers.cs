@@ -1,6 +1,6 @@
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal sealed class SimulatedTimers(SimulatedNode node, LogSimulation world, Action<Timer> ring)
 {

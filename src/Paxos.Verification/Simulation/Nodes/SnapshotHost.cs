@@ -3,7 +3,7 @@ using System.IO.Hashing;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>The snapshots of a log on a simulated disk, where writes take time and fail. Each file has a checksum.</summary>
 internal sealed class SnapshotHost(SimulatedNode node, SimulatedLog log, LogSimulation world) : ISnapshotStore

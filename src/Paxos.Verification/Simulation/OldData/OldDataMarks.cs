@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>Rare events of runs with <see cref="SimulationOptions.OldData"/>.</summary>
 internal static class OldDataMarks

@@ -1,6 +1,6 @@
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>Describes the data that an earlier release has left on the founders' disks.</summary>
 /// <param name="Rules">The log rules of the old entries.</param>

@@ -2,7 +2,7 @@ using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Makes the decisions of an earlier release, which had one <see cref="Acceptor"/> for each name, and shows each step to the checker. Each

@@ -2,8 +2,9 @@ using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
+using Paxos.TestKit.Histories;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// Fills the journals of the first group as a leader of an earlier release left them, and shows each step to the invariants. A quorum holds

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>The store and the open instances have everything that the old records hold.</summary>
 internal sealed record ImportEnded : Event;

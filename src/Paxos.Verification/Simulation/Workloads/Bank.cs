@@ -4,7 +4,7 @@ using Paxos.Actors.StateMachines;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal sealed record MoneyTransfer(ulong Number, int From, int To, ulong Amount);
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// An app that proposes and reads decisions. It uses new names, for which apps compete, and old names, whose decisions must not change.

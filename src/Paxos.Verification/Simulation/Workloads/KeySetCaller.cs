@@ -1,4 +1,4 @@
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>An app that makes the calls of a <see cref="KeySetHistory"/>, one at a time.</summary>
 internal sealed class KeySetCaller(LogSimulation world)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>An app that opens sessions of the log, and renews some of them together at any node. The others expire.</summary>
 internal sealed class SessionOwner(LogSimulation world)

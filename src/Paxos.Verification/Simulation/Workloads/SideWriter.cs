@@ -2,7 +2,7 @@ using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 internal sealed class SideWriter(SimulatedGroup group, LogSimulation world)
 {

@@ -1,8 +1,9 @@
 using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
+using Paxos.TestKit.Histories;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// An app that moves money and uses registers, one call at a time. If the outcome of a call is unknown, it may retry at another node under

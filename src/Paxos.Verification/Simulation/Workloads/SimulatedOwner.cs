@@ -4,7 +4,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Leases;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>
 /// An owner of leases. It is a process of its own with a clock of its own, and calls the log through any node. It asks for leases, renews

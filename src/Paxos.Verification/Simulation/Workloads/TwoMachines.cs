@@ -4,7 +4,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.TestKit.Simulation;
+namespace Paxos.Verification.Simulation;
 
 /// <summary>Two state machines on one log: the registers, and a <see cref="Bank"/> behind the adapter for apps.</summary>
 internal sealed class TwoMachines(NodeId node, SimulatedGroup group, Release release) : IStateMachine

@@ -7,6 +7,7 @@ using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Network;
 using Paxos.TestKit.Runtime;
+using Paxos.Verification.Campaign;
 
 namespace Paxos.Actors.Tests;
 

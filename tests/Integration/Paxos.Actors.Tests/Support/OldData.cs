@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
-using Paxos.TestKit.Runtime;
+using Paxos.Verification.Campaign;
 
 namespace Paxos.Actors.Tests;
 
@@ -29,7 +29,7 @@ internal static class OldData
             old.Learn(name, name, quorum.Take(i % 2));
         }
         old.Registers["lamp"] = Value.FromUtf8(Lamp);
-        cluster.Install(old);
+        cluster.Install(old.WriteTo);
         return names;
     }
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Simulation;
 using Paxos.ZooKeeper.Server;
 
 namespace Paxos.ZooKeeper.Tests.Simulation;

@@ -2,7 +2,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Simulation;
 using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.ZooKeeper.Tests.Simulation;

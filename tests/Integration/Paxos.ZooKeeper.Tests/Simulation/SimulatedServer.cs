@@ -4,8 +4,8 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Simulation;
 using Paxos.ZooKeeper.Server;
 using Paxos.ZooKeeper.Tree;
 

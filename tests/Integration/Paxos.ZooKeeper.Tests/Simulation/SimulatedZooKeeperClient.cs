@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Paxos.Protocol;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Simulation;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Server;
 using Paxos.ZooKeeper.Tree;

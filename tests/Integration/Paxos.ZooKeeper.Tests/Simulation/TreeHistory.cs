@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Simulation;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Server;
 using Paxos.ZooKeeper.Tree;

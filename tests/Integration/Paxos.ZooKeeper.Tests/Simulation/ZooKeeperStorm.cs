@@ -1,5 +1,5 @@
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Simulation;
 using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.ZooKeeper.Tests.Simulation;

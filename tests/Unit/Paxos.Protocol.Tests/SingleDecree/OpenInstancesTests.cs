@@ -1,5 +1,5 @@
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit;
+using Paxos.Verification.Invariants;
 
 namespace Paxos.Protocol.Tests.SingleDecree;
 

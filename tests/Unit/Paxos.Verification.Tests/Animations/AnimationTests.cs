@@ -1,5 +1,5 @@
-using Paxos.TestKit.Animations;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Rendering;
+using Paxos.Verification.Scenarios;
 
 namespace Paxos.Verification.Tests.Animations;
 

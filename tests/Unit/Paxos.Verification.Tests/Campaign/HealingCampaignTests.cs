@@ -1,4 +1,4 @@
-using Paxos.TestKit.Campaign;
+using Paxos.Verification.Campaign;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.Campaign;

@@ -1,4 +1,4 @@
-using Paxos.TestKit.Campaign;
+using Paxos.Verification.Campaign;
 
 namespace Paxos.Verification.Tests.Campaign;
 

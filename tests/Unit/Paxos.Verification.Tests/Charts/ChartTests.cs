@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Xml.Linq;
-using Paxos.TestKit.Charts;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Rendering;
+using Paxos.Verification.Scenarios;
 
 namespace Paxos.Verification.Tests.Charts;
 

@@ -1,4 +1,4 @@
-using Paxos.TestKit.Checking;
+using Paxos.Verification.ModelChecking;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.ModelChecking;
@@ -9,7 +9,7 @@ namespace Paxos.Verification.Tests.ModelChecking;
 /// </summary>
 public sealed class ExhaustiveCheckTests(ITestOutputHelper output)
 {
-    public static TheoryData<CheckOptions, int, int> Approved => new()
+    public static IEnumerable<object[]> Approved => new TheoryData<CheckOptions, int, int>
     {
         { new CheckOptions { Acceptors = 1, Proposers = 1, Crashes = 2 }, 102, 12 },
         { new CheckOptions { Proposers = 1, Readers = 1 }, 146_854, 37 },
@@ -19,7 +19,7 @@ public sealed class ExhaustiveCheckTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Approved), DisableDiscoveryEnumeration = true)]
     [Trait("Tier", "ci")]
-    public void Every_invariant_holds_in_every_state(CheckOptions options, int states, int depth)
+    internal void Every_invariant_holds_in_every_state(CheckOptions options, int states, int depth)
     {
         var result = ExhaustiveCheck.Run(options);
         output.WriteLine(result.ToString());

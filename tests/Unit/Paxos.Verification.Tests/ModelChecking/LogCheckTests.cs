@@ -1,4 +1,4 @@
-using Paxos.TestKit.Checking.Log;
+using Paxos.Verification.ModelChecking;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.ModelChecking;
@@ -10,7 +10,7 @@ namespace Paxos.Verification.Tests.ModelChecking;
 [TakesLong]
 public sealed class LogCheckTests(ITestOutputHelper output)
 {
-    public static TheoryData<LogCheckOptions, int, int> Approved => new()
+    public static IEnumerable<object[]> Approved => new TheoryData<LogCheckOptions, int, int>
     {
         { new LogCheckOptions { Crashes = 0 }, 92_428, 21 },
         { new LogCheckOptions { Slots = 1, Commands = 0 }, 36_740, 20 },
@@ -23,7 +23,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Approved), DisableDiscoveryEnumeration = true)]
     [Trait("Tier", "ci")]
-    public void Every_invariant_holds_in_every_state_of_the_log(LogCheckOptions options, int states, int depth)
+    internal void Every_invariant_holds_in_every_state_of_the_log(LogCheckOptions options, int states, int depth)
     {
         var result = LogCheck.Run(options);
         output.WriteLine(result.ToString());

@@ -1,4 +1,4 @@
-using Paxos.TestKit.Checking.Moves;
+using Paxos.Verification.ModelChecking;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.ModelChecking;
@@ -6,7 +6,7 @@ namespace Paxos.Verification.Tests.ModelChecking;
 /// <summary>The same for decisions while their voters change. The numbers are approved, as in <see cref="ExhaustiveCheckTests"/>.</summary>
 public sealed class MoveCheckTests(ITestOutputHelper output)
 {
-    public static TheoryData<MoveCheckOptions, int, int> Approved => new()
+    public static IEnumerable<object[]> Approved => new TheoryData<MoveCheckOptions, int, int>
     {
         { new MoveCheckOptions { Voters = 2 }, 8_282, 29 },
         { new MoveCheckOptions { Voters = 2, Crashes = 1 }, 43_278, 31 },
@@ -15,7 +15,7 @@ public sealed class MoveCheckTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Approved), DisableDiscoveryEnumeration = true)]
     [Trait("Tier", "ci")]
-    public void No_interleaving_of_a_change_of_voters_decides_twice(MoveCheckOptions options, int states, int depth)
+    internal void No_interleaving_of_a_change_of_voters_decides_twice(MoveCheckOptions options, int states, int depth)
     {
         var result = MoveCheck.Run(options);
         output.WriteLine(result.ToString());

@@ -1,4 +1,4 @@
-using Paxos.TestKit.Checking.Stores;
+using Paxos.Verification.ModelChecking;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.ModelChecking;

@@ -1,6 +1,5 @@
-using Paxos.TestKit.Animations;
-using Paxos.TestKit.Charts;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Rendering;
+using Paxos.Verification.Scenarios;
 
 namespace Paxos.Verification.Tests.Scenarios;
 

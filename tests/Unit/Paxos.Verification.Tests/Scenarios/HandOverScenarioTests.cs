@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Checking.Stores;
+using Paxos.Verification.ModelChecking;
 
 namespace Paxos.Verification.Tests.Scenarios;
 

@@ -1,4 +1,5 @@
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Scenarios;
 
 namespace Paxos.Verification.Tests.Scenarios;
 

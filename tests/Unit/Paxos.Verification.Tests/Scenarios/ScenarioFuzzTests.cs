@@ -1,5 +1,5 @@
 using Paxos.Fuzzing;
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
 namespace Paxos.Verification.Tests.Scenarios;
 

@@ -1,4 +1,4 @@
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 
 namespace Paxos.Verification.Tests.Scenarios;
 

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
-using Paxos.TestKit.Protocols;
+using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Tests.SeededBugs;
 

@@ -7,14 +7,11 @@ using System.Text.Json.Serialization;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Paxos.Actors;
-using Paxos.TestKit.Animations;
 using Paxos.TestKit.Charts;
-using Paxos.TestKit.Checking;
-using Paxos.TestKit.Checking.Log;
-using Paxos.TestKit.Checking.Moves;
-using Paxos.TestKit.Checking.Stores;
-using Paxos.TestKit.Scenarios;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.ModelChecking;
+using Paxos.Verification.Rendering;
+using Paxos.Verification.Scenarios;
+using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests.SeededBugs;
 
@@ -140,6 +137,7 @@ internal sealed class Core : IDisposable
         {
             "Paxos.Protocol" => LoadFromStream(new MemoryStream(protocol)),
             "Paxos.Verification" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(ExhaustiveCheck).Assembly.Location))),
+            "Paxos.TestKit" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(ChartWords).Assembly.Location))),
             "Paxos.Actors" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(PaxosExtension).Assembly.Location))),
             _ => null,
         };

@@ -1,4 +1,4 @@
-using Paxos.TestKit.Scenarios;
+using Paxos.Verification.Scenarios;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.SeededBugs;

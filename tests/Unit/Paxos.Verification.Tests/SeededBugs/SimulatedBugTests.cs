@@ -1,3 +1,4 @@
+using Paxos.Verification.Invariants;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.SeededBugs;

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests.Simulation;
 
@@ -10,7 +10,7 @@ public sealed class ChangeCheckerTests
     [Theory]
     [InlineData(true, null)]
     [InlineData(false, LogInvariant.AcknowledgedIsDurable)]
-    public void A_change_may_be_reported_as_done_when_the_voters_of_the_next_one_have_committed_a_slot(bool hasNext, LogInvariant? breaks)
+    internal void A_change_may_be_reported_as_done_when_the_voters_of_the_next_one_have_committed_a_slot(bool hasNext, LogInvariant? breaks)
     {
         var (a, b) = (new Member(new NodeId("a"), default), new Member(new NodeId("b"), default));
         var genesis = new Configuration(1, [a, b], []);

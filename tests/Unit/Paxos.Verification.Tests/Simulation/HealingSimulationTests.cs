@@ -1,4 +1,4 @@
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests.Simulation;
 

@@ -1,6 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
-using Paxos.TestKit.Simulation;
+using Paxos.TestKit.Histories;
+using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests.Simulation;
 

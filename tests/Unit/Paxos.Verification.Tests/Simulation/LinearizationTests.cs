@@ -1,4 +1,4 @@
-using Paxos.TestKit.Simulation;
+using Paxos.TestKit.Histories;
 
 namespace Paxos.Verification.Tests.Simulation;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Simulation;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.Simulation;

@@ -1,6 +1,6 @@
 using Paxos.Fuzzing;
-using Paxos.TestKit.Protocols;
-using Paxos.TestKit.Simulation;
+using Paxos.Verification.Invariants;
+using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests.Simulation;
 
