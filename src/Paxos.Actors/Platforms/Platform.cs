@@ -2,6 +2,8 @@ using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Platforms;
@@ -32,6 +34,9 @@ internal sealed class Platform : Setup
 
     /// <summary>Null outside the test kit.</summary>
     public IAppObserver? Observer { get; init; }
+
+    /// <summary>Returns the observer for a node's next replica of a group, or null. Only the test kit has one.</summary>
+    public Func<NodeId, GroupId, IStateMachine, IReplicaObserver?>? ObserveReplica { get; init; }
 
     /// <summary>Runs a long write on another thread, and returns its size.</summary>
     public Func<Func<long>, Task<long>> WriteInBackground { get; init; } = Task.Run;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Paxos.Actors;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
 using Paxos.TestKit.Network;
 using Paxos.TestKit.Runtime;
@@ -13,12 +14,12 @@ internal sealed class ClusterNode
     private readonly FaultyNetwork network;
     private readonly ITransport transport;
 
-    public ClusterNode(FaultyNetwork network, PaxosSetup setup, Config config)
+    public ClusterNode(FaultyNetwork network, PaxosSetup setup, Config config, Platform platform)
     {
         this.network = network;
         transport = network.Join();
         System = ActorSystem.Create(
-            "paxos", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), setup.WithTransport(transport)));
+            "paxos", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), setup.WithTransport(transport), platform));
     }
 
     public ActorSystem System { get; }

@@ -6,11 +6,16 @@ namespace Paxos.TestKit.Clusters;
 
 /// <summary>Waits for the states of a cluster, in real or in virtual time.</summary>
 /// <param name="cluster">Its text is part of the message of a timeout.</param>
+/// <param name="up">Returns the names of the nodes that are up.</param>
 /// <param name="node">Returns a node that is up.</param>
 /// <param name="patience">The default timeout.</param>
-internal sealed class ClusterWaits(object cluster, Func<string, PaxosExtension> node, TimeProvider time, TimeSpan patience)
+internal sealed class ClusterWaits(
+    object cluster, Func<IEnumerable<string>> up, Func<string, PaxosExtension> node, TimeProvider time, TimeSpan patience)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Throws if further waiting is useless.</summary>
+    public Action? Check { get; init; }
 
     public Task ReadyAsync(string[] those, TimeSpan? within) => UntilAsync(
         () => those.Select(node).All(each => each.Status is { IsReady: true } status && each.AnswersProposers && status.Peers.All(peer =>
@@ -46,11 +51,20 @@ internal sealed class ClusterWaits(object cluster, Func<string, PaxosExtension> 
         using var timer = new PeriodicTimer(Interval, time);
         while (!await condition().ConfigureAwait(false))
         {
+            Check?.Invoke();
             if (time.GetElapsedTime(start) >= bound)
-                throw new TimeoutException($"This did not happen within {bound.TotalSeconds} s: {what}.\n{cluster}");
+                throw new TimeoutException($"{ReportedDifferences()}This did not happen within {bound.TotalSeconds} s: {what}.\n{cluster}");
             await timer.WaitForNextTickAsync().ConfigureAwait(false);
         }
     }
+
+    // The nodes also notice different entries, and compare the built-in state machines.
+    private string ReportedDifferences() => string.Concat(
+        from name in up()
+        from log in node(name).Logs.All
+        where log.Board.Reported.Differs
+        group name by log.Group into reporters
+        select $"The replicas of the group '{reporters.Key}' differ, as reported by {string.Join(", ", reporters)}.\n");
 
     private GroupStatus Group(string name, string group)
     {

@@ -2,10 +2,12 @@ using Akka.Actor;
 using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.TestKit.Histories;
 using Paxos.TestKit.Network;
+using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Clusters;
 
@@ -32,12 +34,16 @@ public sealed class PaxosCluster : IAsyncDisposable
     private readonly string settings;
     private readonly PaxosSetup setup;
     private readonly ClusterWaits waits;
+    private readonly ReplicaComparison replicas = new(seed: 0);
 
     private PaxosCluster(int count, string settings, PaxosSetup? setup, TimeSpan patience)
     {
         this.settings = settings;
         this.setup = (setup ?? PaxosSetup.Empty).WithClock(Clock);
-        waits = new ClusterWaits(this, node => this[node], TimeProvider.System, patience);
+        waits = new ClusterWaits(this, () => Up, node => this[node], TimeProvider.System, patience)
+        {
+            Check = replicas.ThrowIfDifferent,
+        };
         for (var i = 0; i < count; i++)
             nodes.Add($"{(char)('a' + i)}", null);
         members = string.Join('\n', nodes.Keys.Select(node => $"paxos.members.{node}.address = \"{AddressOf(node)}\""));
@@ -48,6 +54,12 @@ public sealed class PaxosCluster : IAsyncDisposable
     public FaultyNetwork Network { get; }
 
     public ClusterClock Clock { get; } = new();
+
+    /// <summary>
+    /// True, the default: the waits and <see cref="DisposeAsync"/> throw a <see cref="SpecFailedException"/> if two replicas of one of your
+    /// state machines have differed in their results or their states. Turn it off in a spec that makes them differ on purpose.
+    /// </summary>
+    public bool ComparesReplicas { get => replicas.IsOn; set => replicas.IsOn = value; }
 
     /// <summary>The operations on registers from <see cref="Record"/>.</summary>
     public RecordedHistory History { get; } = new();
@@ -119,7 +131,7 @@ public sealed class PaxosCluster : IAsyncDisposable
         var config = ConfigurationFactory.ParseString(more)
             .WithFallback(ConfigurationFactory.ParseString(settings))
             .WithFallback(ConfigurationFactory.ParseString(Defaults(node)));
-        var started = new ClusterNode(Network, setup, config);
+        var started = new ClusterNode(Network, setup, config, new Platform { ObserveReplica = replicas.Observe });
         nodes[node] = started;
         OnSystemCreated?.Invoke(node, started.System);
         return started.Paxos;
@@ -151,7 +163,7 @@ public sealed class PaxosCluster : IAsyncDisposable
         return crashed.CrashAsync();
     }
 
-    /// <summary>Stops a node as an app does, with a coordinated shutdown.</summary>
+    /// <summary>Stops a node as an app does. Its coordinated shutdown releases locks and sessions, and hands over leaderships.</summary>
     public Task StopAsync(string node)
     {
         var stopped = Running(node);
@@ -202,11 +214,14 @@ public sealed class PaxosCluster : IAsyncDisposable
     public override string ToString() => string.Join('\n', nodes.Select(node => $"{node.Key}: {node.Value?.ToString() ?? "down"}"));
 
     /// <summary>Ends all nodes, and deletes their files.</summary>
+    /// <exception cref="SpecFailedException">Replicas have differed. See <see cref="ComparesReplicas"/>.</exception>
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(Up.Select(CrashAsync)).ConfigureAwait(false);
         if (Directory.Exists(directory.FullName))
             directory.Delete(recursive: true);
+        replicas.End();
+        replicas.ThrowIfDifferent();
     }
 
     private const string Joins = "paxos.bootstrap = off\npaxos.join = on";
@@ -229,6 +244,7 @@ public sealed class PaxosCluster : IAsyncDisposable
         akka.log-dead-letters = off
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
         akka.coordinated-shutdown.run-by-clr-shutdown-hook = off
+        {VirtualSettings.ShutdownPhases}
         paxos.node = {node}
         paxos.bootstrap = on
         paxos.data-dir = "{DirectoryOf(node).Replace("\\", "\\\\", StringComparison.Ordinal)}"

@@ -31,6 +31,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
     private readonly VirtualCluster cluster;
     private readonly ClusterWaits waits;
     private readonly RemovedProcesses removed;
+    private readonly ReplicaComparison replicas;
     private readonly string defaults;
     private readonly string settings;
     private readonly PaxosSetup setup;
@@ -48,7 +49,13 @@ public sealed class SimulatedCluster : IAsyncDisposable
         (this.settings, this.setup) = (settings, setup);
         Facts = new ClusterFacts(Spec) { Takeover = () => Remoting?.Takeover ?? TimeSpan.Zero };
         removed = new RemovedProcesses(run.Loop, name => StartAgain(name));
-        cluster = new VirtualCluster(run) { NewObserver = Facts.OnStart, OnRemoved = removed.OnRemoved };
+        replicas = new ReplicaComparison(run.Seed, run.Loop.Fail);
+        cluster = new VirtualCluster(run)
+        {
+            NewObserver = Facts.OnStart,
+            OnRemoved = removed.OnRemoved,
+            ObserveReplica = replicas.Observe,
+        };
         for (var i = 0; i < count; i++)
             cluster.Add($"{(char)('a' + i)}", hasDisk: true);
         defaults = $"""
@@ -58,7 +65,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
             """;
         Network = new FaultyNetwork(Names, cluster.Network, VirtualTime.Clock);
         History = new RecordedHistory(VirtualTime.Clock);
-        waits = new ClusterWaits(this, node => this[node], VirtualTime.Clock, patience);
+        waits = new ClusterWaits(this, () => Up, node => this[node], VirtualTime.Clock, patience);
     }
 
     /// <summary>The network, where a spec can make faults happen. Cuts also apply to apps, and to the messages of your own actors.</summary>
@@ -74,6 +81,12 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// </summary>
     /// <inheritdoc cref="Store" path="/exception"/>
     public AppFaults? AppFaults { get; set => field = Remoting is null && value > 0 ? throw NeedsRemoting(nameof(AppFaults)) : value; }
+
+    /// <summary>
+    /// True, the default: the run fails as soon as two replicas of one of your state machines differ in their results or their states.
+    /// Turn it off in a spec that makes them differ on purpose.
+    /// </summary>
+    public bool ComparesReplicas { get => replicas.IsOn; set => replicas.IsOn = value; }
 
     /// <inheritdoc cref="PaxosCluster.History"/>
     public RecordedHistory History { get; }
@@ -259,7 +272,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// <summary>Crashes a node if it is up, and drops what its disk has not synced. The seed decides which parts of that survive.</summary>
     public Task LosePowerAsync(string node) => cluster.LosePowerAsync(Node(node));
 
-    /// <summary>Stops a process as an app does, with a coordinated shutdown.</summary>
+    /// <summary>Stops a process as an app does. Its coordinated shutdown releases locks and sessions, and hands over leaderships.</summary>
     public Task StopAsync(string name) => cluster.StopAsync(Started(name));
 
     /// <inheritdoc cref="PaxosCluster.RestartAsync"/>
@@ -430,6 +443,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         Facts.End();
+        replicas.End();
         removed.End();
         return new(cluster.EndAsync());
     }

@@ -5,6 +5,8 @@ using Paxos.Actors;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
 
 namespace Paxos.TestKit.Runtime;
 
@@ -36,6 +38,9 @@ internal sealed class VirtualCluster : IRunPart
 
     /// <summary>Makes the observer for each start of a node or an app.</summary>
     public Func<VirtualProcess, IAppObserver>? NewObserver { get; init; }
+
+    /// <inheritdoc cref="Platform.ObserveReplica"/>
+    public Func<NodeId, GroupId, IStateMachine, IReplicaObserver?>? ObserveReplica { get; init; }
 
     /// <summary>Called when a process has exited by itself, because Akka.Cluster has removed it or its store has failed.</summary>
     public Action<Machine>? OnRemoved { get; init; }
@@ -137,7 +142,8 @@ internal sealed class VirtualCluster : IRunPart
         var process = new VirtualProcess(run.Loop, machine.Name);
         process.Clock.Rate = machine.ClockRate;
         process.Clock.Shift(machine.ClockShift);
-        return new VirtualSystem(process, Network, machine.Disk, entry => OnLogged(machine, entry), newObserver?.Invoke(process));
+        return new VirtualSystem(
+            process, Network, machine.Disk, entry => OnLogged(machine, entry), newObserver?.Invoke(process), ObserveReplica);
     }
 
     private T Start<T>(Machine machine, string name, Config settings, PaxosSetup setup, Func<ActorSystem, T> extension)

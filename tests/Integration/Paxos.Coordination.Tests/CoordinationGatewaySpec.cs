@@ -78,7 +78,7 @@ public sealed class CoordinationGatewaySpec
             Assert.False(await app.IsTakenAsync(kind));
         });
 
-    // In real time, because a simulated node lacks the shutdown phases of remoting.conf.
+    // In real time, because the Terminate of a simulated system runs no coordinated shutdown.
     [Fact]
     [Trait("Tier", "ci")]
     public async Task An_orderly_stop_releases_what_the_actors_hold_after_their_last_writes()

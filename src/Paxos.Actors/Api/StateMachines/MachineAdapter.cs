@@ -6,7 +6,13 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.StateMachines;
 
 /// <summary>Connects an app's machine to the log, which knows only bytes.</summary>
-internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
+internal interface IMachineAdapter : IStateMachine
+{
+    object Machine { get; }
+}
+
+/// <inheritdoc cref="IMachineAdapter"/>
+internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
 {
     private readonly ICodec<TCommand> commands;
     private readonly ICodec<TResult> results;
@@ -28,6 +34,8 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
     }
 
     public StateMachine<TCommand, TResult> Machine { get; }
+
+    object IMachineAdapter.Machine => Machine;
 
     public ulong DueMs => Machine.DueMs;
 

@@ -41,6 +41,10 @@ internal sealed class MachineCode
             Follow(method);
     }
 
+    /// <summary>Returns the code that may change the state.</summary>
+    public static MachineCode OfChanges(Type machine) =>
+        new(machine, "Apply", "OnTime", "OnSessionOpened", "OnSessionClosed", "OnClusterRestored");
+
     public bool Uses(MemberInfo member) => used.Contains(KeyOf(member));
 
     public bool Assigns(FieldInfo field) => assigned.Contains(KeyOf(field));

@@ -19,7 +19,7 @@ internal sealed class MachineFields
     {
         FieldInfo[] fields = [.. Mutability.FieldsOf(machine)];
         assignable = [.. fields.Where(field => !field.IsInitOnly)];
-        var applying = new MachineCode(machine, "Apply", "OnTime", "OnSessionOpened", "OnSessionClosed", "OnClusterRestored");
+        var applying = MachineCode.OfChanges(machine);
         var restoring = new MachineCode(machine, "Restore");
         var hashing = new MachineCode(machine, $"get_{nameof(IHashedMachine.StateHash)}");
         RestoresMutableData = fields.Any(field => restoring.Uses(field) && applying.ChangesContentOf(field)

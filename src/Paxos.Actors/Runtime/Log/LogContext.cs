@@ -106,10 +106,15 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
     public HistoryLimits HistoryLimits =>
         new(Settings.WatchHistoryEvents, Settings.WatchHistoryBytes, Group.Node.Board.Memory.HistoryBytes);
 
-    public Replica NewReplica() => new(log.NewMachine(), AssumedSettings, HistoryLimits)
+    public Replica NewReplica()
     {
-        SkipsUndecodableThrough = Settings.SkipsUndecodableThrough.GetValueOrDefault(log.Group),
-    };
+        var machine = log.NewMachine();
+        return new(machine, AssumedSettings, HistoryLimits)
+        {
+            SkipsUndecodableThrough = Settings.SkipsUndecodableThrough.GetValueOrDefault(log.Group),
+            Observer = Group.Node.Platform.ObserveReplica?.Invoke(Group.Node.Self.Id, log.Group, machine),
+        };
+    }
 
     /// <summary>Creates the core of a role, in the same way as the simulator and the model checker.</summary>
     public IJournaledRole Create(Role role) => Protocol.Create(role, Group.Node.Self.Id, First, Options);

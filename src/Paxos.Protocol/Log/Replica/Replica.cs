@@ -89,6 +89,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     /// </summary>
     public ulong SkipsUndecodableThrough { get; init; }
 
+    /// <summary>Null outside the test kit.</summary>
+    public IReplicaObserver? Observer { get; init; }
+
     /// <summary>The last exceptions of the state machine, the oldest first. They are not part of the replicated state.</summary>
     public IReadOnlyCollection<(ulong Slot, Exception Cause)> Failures => failures;
 
@@ -184,6 +187,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         digest.Mark(slot);
         if (digest.Newest?.Slot == slot)
             hashes.Keep(slot);
+        Observer?.OnApplied(this, entry);
     }
 
     /// <summary>Returns a view of the current state. Any thread may write it later, while this replica applies more entries.</summary>
@@ -193,7 +197,11 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     /// <summary>Like <see cref="Freeze()"/>, but with the <see cref="History"/> if the rules allow it.</summary>
     public ISnapshotView FreezeWithHistory() => Freeze(rules.SnapshotsCarryHistory ? History : null);
 
-    ISnapshotView ISnapshotSource.Freeze() => FreezeWithHistory();
+    ISnapshotView ISnapshotSource.Freeze()
+    {
+        Observer?.OnFreezing();
+        return FreezeWithHistory();
+    }
 
     private ReplicaSnapshot Freeze(FrozenHistory? carried) => new(
         new ReplicaState(AppliedSlot, rules, Ballot, TimeMs, commands, Index, [.. configurations], Digest, [.. digest.Marks])
@@ -236,6 +244,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         machine.Restore(snapshot);
         machine.OnRestored(Index);
         RestoreChangedHash = state.StateHash is { } frozen && hashes.Compute() is { } restored && restored != frozen;
+        Observer?.OnRestored(this);
     }
 
     private void Apply(Batch batch, Effects effects)

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using Paxos.Actors;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 
@@ -41,10 +42,15 @@ internal static class VirtualSettings
         {string.Join('\n', Dispatchers.Select(OnLoop))}
         """;
 
+    /// <summary>The phases in which a real node or client releases the app's locks and sessions, as HOCON.</summary>
+    public static readonly string ShutdownPhases =
+        $"akka.coordinated-shutdown {{ {PaxosExtension.RemotingConfig().GetConfig("akka.coordinated-shutdown").Root} }}";
+
     private static readonly string Defaults = $"""
         akka.stdout-loglevel = INFO
         akka.log-dead-letters = off
         akka.remote.dot-netty.tcp.maximum-frame-size = {2 * IRegisterStore.MaxValueBytes}b
+        {ShutdownPhases}
         """;
 
     /// <summary>Returns the settings of an actor system, with all its dispatchers on the loop.</summary>

@@ -4,6 +4,8 @@ using Akka.Configuration;
 using Akka.Event;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Paxos.Remoting;
 
 namespace Paxos.TestKit.Runtime;
@@ -21,7 +23,8 @@ internal sealed class VirtualSystem
 
     /// <param name="disk">Null: the process stores nothing.</param>
     public VirtualSystem(
-        VirtualProcess process, VirtualNetwork network, VirtualDisk? disk, Action<LogEvent> logged, IAppObserver? observer = null)
+        VirtualProcess process, VirtualNetwork network, VirtualDisk? disk, Action<LogEvent> logged, IAppObserver? observer = null,
+        Func<NodeId, GroupId, IStateMachine, IReplicaObserver?>? observeReplica = null)
     {
         (Process, Network, Disk, this.logged) = (process, network, disk, logged);
         process.Log = OnLogged;
@@ -32,6 +35,7 @@ internal sealed class VirtualSystem
             FillUnique = process.Random.NextBytes,
             ProcessName = process.Name,
             Observer = observer,
+            ObserveReplica = observeReplica,
             Connections = new Connections(process.Clock, (address, timeout) => network.TestAsync(this, address, timeout))
             {
                 QueryOf = _ => (address, timeout) => network.Associations.AskAsync(this, address, timeout),

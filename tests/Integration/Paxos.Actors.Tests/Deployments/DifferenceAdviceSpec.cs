@@ -65,6 +65,7 @@ public sealed class DifferenceAdviceSpec
         using var moved = new TemporaryDirectory();
         var mended = new Release { Hash = Length };
         await using var cluster = await Simulated.StartAsync($"paxos.protocol = {protocol}\n{ShopCalls.Compacting}", setup: mended.Setup);
+        cluster.ComparesReplicas = false;
         foreach (var (index, node) in cluster.Names.Index())
         {
             var faulty = mended with { Stamp = new string('!', index), OnApply = _ => doResultsDiffer ? node : "" };
@@ -105,6 +106,7 @@ public sealed class DifferenceAdviceSpec
     {
         var failing = new Release { OnApply = item => item == "tea" ? "" : throw new IOException($"{item}\nis locked.") };
         await using var cluster = await Simulated.StartAsync(setup: Fixed.Setup);
+        cluster.ComparesReplicas = false;
         await cluster.RollAsync(failing, nodes: "c");
         var digests = cluster.Network.Lose<Protocol.Log.StateDigest>();
         for (var i = 1; i <= 10; i++)
@@ -127,6 +129,7 @@ public sealed class DifferenceAdviceSpec
     {
         var hashed = new Release { Hash = Length };
         await using var cluster = await Simulated.StartAsync("paxos.log.digest-interval = 10", setup: hashed.Setup);
+        cluster.ComparesReplicas = false;
         await cluster.FillAsync("a");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
         Assert.All(cluster.Names, node => Assert.Empty(cluster[node].Status.Notices));
@@ -155,6 +158,7 @@ public sealed class DifferenceAdviceSpec
     public Task A_hash_that_is_missing_or_throws_is_not_compared() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.log.digest-interval = 10", setup: Fixed.Setup);
+        cluster.ComparesReplicas = false;
         await cluster.RollAsync(new Release { Hash = Length }, nodes: "a");
         await cluster.RollAsync(new Release { Hash = _ => throw new OverflowException() }, nodes: "b");
         await cluster.FillAsync("b");
@@ -172,6 +176,7 @@ public sealed class DifferenceAdviceSpec
         var tickets = 0;
         var faulty = new Release { OnApply = item => item == "ticket" ? $"{++tickets}" : "" };
         var cluster = await Simulated.StartAsync($"{protocol}\n{ShopCalls.Compacting}", setup: faulty.Setup);
+        cluster.ComparesReplicas = false;
         await cluster.ShopAt("a").ApplyAsync("tea");
         await cluster.FillAsync("a", 21);
         await cluster.UntilAsync(() => cluster.Names.All(node => cluster.ShopStatus(node).Trimmed > 10), "the logs are compacted");

@@ -134,6 +134,7 @@ public sealed class HashDifferenceSpec
         // The test kit runs a failed seed twice.
         processes = 0;
         var cluster = await Simulated.StartAsync($"paxos.protocol = {protocol}\n{ShopCalls.Compacting}", setup: Salted().Setup);
+        cluster.ComparesReplicas = false;
         foreach (var node in cluster.Others("a"))
             await cluster.RollAsync(Salted(), nodes: node);
         // Without a snapshot of its own, a restarted replica may have no state to keep yet.

@@ -171,6 +171,7 @@ public sealed class KeptStateSpec
     public Task A_release_without_a_machine_warns_of_its_group() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(setup: Right.Setup);
+        cluster.ComparesReplicas = false;
         await cluster.ShopAt("a").ApplyAsync("tea");
 
         await cluster.DeployAsync("a", PaxosSetup.Empty);
@@ -207,6 +208,7 @@ public sealed class KeptStateSpec
     private static async Task<SimulatedCluster> StartAsync(string protocol)
     {
         var cluster = await Simulated.StartAsync($"paxos.protocol = {protocol}\n{ShopCalls.Compacting}", setup: Right.Setup);
+        cluster.ComparesReplicas = false;
         await cluster.RollAsync(Faulty, "", "b", "c");
         await cluster.FillAsync("a");
         return cluster;

@@ -19,6 +19,7 @@ public sealed class ExploredSnapshotsSpec
         await VirtualTime.RunAsync(seeds: isStub ? 1 : 4, async () =>
         {
             await using var cluster = await Simulated.StartAsync(setup: Tally.Release(defect));
+            cluster.ComparesReplicas = !losesData;
 
             var run = await cluster.ExploreAsync(FaultKinds.Crash, TimeSpan.FromSeconds(10), (node, _) => Tally.AddAsync(cluster[node]));
 

@@ -12,6 +12,7 @@ public sealed class RestoredHashSpec
     public Task A_node_reports_a_changed_hash_and_keeps_serving(string defect, bool isOwnSnapshot) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Compacts, setup: Tally.Release(defect));
+        cluster.ComparesReplicas = false;
         if (!isOwnSnapshot)
             await cluster.StopAsync("b");
         await RestartAfterSnapshotsAsync();
@@ -52,6 +53,7 @@ public sealed class RestoredHashSpec
     {
         using var copy = new TemporaryDirectory();
         await using var old = await Simulated.StartAsync(Compacts, nodes: 1, Tally.Release("Restore loses data"));
+        old.ComparesReplicas = false;
         await AddAsync(old, 100);
         await (await old.RestartAsync("a")).ReadyAsync();
         await old.NoticedAsync("a", "another hash than before");

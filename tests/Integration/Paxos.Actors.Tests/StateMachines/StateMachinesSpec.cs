@@ -147,6 +147,7 @@ public sealed class StateMachinesSpec
         var setup = PaxosSetup.Empty.WithMachine("count", () => new Counter(onFreeze: () => begun++));
         // More slots than a start on the slowest journal takes, and fewer than the writes.
         await using var cluster = await Simulated.StartAsync("paxos.log { snapshot-every-slots = 15, retain-slots = 2 }", setup: setup);
+        cluster.ComparesReplicas = false;
         // Each node has frozen the empty state once, to warm up.
         begun = 0;
         foreach (var node in Nodes)
@@ -224,6 +225,7 @@ public sealed class StateMachinesSpec
     public Task A_machine_that_is_not_deterministic_is_found_out_and_serves_no_more() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync("paxos.log.digest-interval = 3");
+        cluster.ComparesReplicas = false;
         var dice = cluster["a"].StateMachine<string, int>("dice");
         await Eventually.HoldsAsync(
             async () =>
@@ -252,6 +254,7 @@ public sealed class StateMachinesSpec
         var (made, wrong) = (0, 0);
         var setup = PaxosSetup.Empty.WithMachine("bent", () => new Bent(++made, () => wrong));
         await using var cluster = await Simulated.StartAsync("paxos.log.digest-interval = 10\npaxos.election.spread-leaders = off", setup: setup);
+        cluster.ComparesReplicas = false;
         var bent = Group("a").Leader!.Value.ToString();
         wrong = await cluster[bent].StateMachine<string, int>("bent").QueryAsync((Bent machine) => machine.Number, Consistency.Local);
         var other = Nodes.First(node => node != bent);

@@ -26,7 +26,6 @@ public sealed class CancellationSpec
         {{SpecJournal.Default}}
         {{Lease}}
         paxos.client.operation-timeout = 5s
-        akka.coordinated-shutdown { {{PaxosExtension.RemotingConfig().GetConfig("akka.coordinated-shutdown").Root}} }
         """;
 
     private static readonly PaxosSetup Setup = PaxosSetup.Empty.WithMachine(OpenSessions.Name, () => new OpenSessions());

@@ -88,7 +88,7 @@ internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, 
         || type == typeof(Uri) || type == typeof(Version) || type == typeof(MemoryStream) || type.Name == typeof(PriorityQueue<,>).Name
         || (type.IsAssignableTo(typeof(IEnumerable)) && type.Name != typeof(IEnumerable<>).Name);
 
-    private static bool IsOfLibrary(Type type) => type.IsArray || type.Namespace?.Split('.')[0] is "System" or "Microsoft";
+    public static bool IsOfLibrary(Type type) => type.IsArray || type.Namespace?.Split('.')[0] is "System" or "Microsoft";
 
     private static bool Counts(MemberInfo member, Type type) =>
         member.GetCustomAttribute<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always }
