@@ -62,7 +62,8 @@ internal sealed class HashOrder(long seed) : IEqualityComparer<string>
     private object? ReorderRecord(object record, int depth)
     {
         var fields = DataField.Of(record.GetType());
-        if (!Array.TrueForAll(fields, each => each.Field.IsInitOnly) || record.GetType().GetMethod("<Clone>$") is not { } clone)
+        var clone = record.GetType().GetMethod("<Clone>$", StateMember.Declared);
+        if (clone is null || !Array.TrueForAll(fields, each => each.Field.IsInitOnly))
             return null;
         object? copy = null;
         foreach (var (field, _) in fields)

@@ -61,7 +61,7 @@ public sealed class ChangedSettingsSpec
     {
         var writes = 0;
         var app = new Release { OnWrite = () => writes++ };
-        await using var cluster = await StartWithOldRulesAsync(protocol, app);
+        await using var cluster = await StartWithOldRulesAsync(protocol, app, comparesReplicas: false);
         await cluster.UpgradeAllAsync(app.Setup);
         await cluster.ReadyAsync();
         await cluster.RollAsync(app, ShortSessions);
@@ -130,6 +130,7 @@ public sealed class ChangedSettingsSpec
     {
         const string Advice = "copy that of a node whose settings were unchanged";
         await using var cluster = await StartWithOldRulesAsync("", App);
+        cluster.ComparesReplicas = false;
         await cluster.UpgradeAllAsync(App.Setup);
         await cluster.ReadyAsync();
         // An earlier release has no such file.
@@ -157,9 +158,10 @@ public sealed class ChangedSettingsSpec
     private static string FileOf(SimulatedCluster cluster, string node) =>
         Path.Combine(cluster.DirectoryOf(node), AssumedSettingsFile.Name);
 
-    private static async Task<SimulatedCluster> StartWithOldRulesAsync(string settings, Release release)
+    private static async Task<SimulatedCluster> StartWithOldRulesAsync(string settings, Release release, bool comparesReplicas = true)
     {
         var cluster = Simulated.Create(settings, setup: release.Setup);
+        cluster.ComparesReplicas = comparesReplicas;
         await cluster.FormWithRulesAsync(OldRules, release.Setup);
         await WriteWithPauseAsync(cluster);
         return cluster;

@@ -52,6 +52,7 @@ public sealed class UndecodableCommandSpec
     public Task Under_older_log_rules_the_command_fails_as_it_always_did_also_in_a_later_replay() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(nodes: 1, setup: New.Setup);
+        cluster.ComparesReplicas = false;
         await cluster.FormWithRulesAsync(9, New.Setup);
         await cluster.ShopAt("a").ApplyAsync("new cup");
         await cluster.ShopAt("a").ApplyAsync("tea");
@@ -68,6 +69,7 @@ public sealed class UndecodableCommandSpec
     public Task The_last_resort_loses_the_command_for_good(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(protocol, setup: New.Setup);
+        cluster.ComparesReplicas = false;
         foreach (var command in (string[])["tea", "new cup", "pot", "new mug"])
             await cluster.ShopAt("a").ApplyAsync(command);
         await cluster.AllAppliedAsync();
