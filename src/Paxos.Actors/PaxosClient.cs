@@ -115,7 +115,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 }
 
 /// <summary>Creates the extension once for each actor system.</summary>
-public sealed class PaxosClientProvider : ExtensionIdProvider<PaxosClient>
+internal sealed class PaxosClientProvider : ExtensionIdProvider<PaxosClient>
 {
     public override PaxosClient CreateExtension(ExtendedActorSystem system) =>
         Platform.Of(system).Time.Detached(() => new PaxosClient(system));

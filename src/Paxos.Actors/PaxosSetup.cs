@@ -20,7 +20,7 @@ public sealed class PaxosSetup : Setup
 
     /// <param name="transport">Null: Akka.Remote.</param>
     /// <param name="random">Draws random delays. It must be thread-safe. Null: an unseeded source.</param>
-    public PaxosSetup(ITransport? transport = null, Random? random = null)
+    internal PaxosSetup(ITransport? transport = null, Random? random = null)
     {
         Transport = transport;
         Random = random;
@@ -40,12 +40,12 @@ public sealed class PaxosSetup : Setup
         RulesCap = other.RulesCap;
     }
 
-    public ITransport? Transport { get; private init; }
+    internal ITransport? Transport { get; private init; }
 
-    public Random? Random { get; }
+    internal Random? Random { get; }
 
     /// <summary>Null: the system clock.</summary>
-    public TimeProvider? Clock { get; private init; }
+    internal TimeProvider? Clock { get; private init; }
 
     internal ImmutableArray<MachineSetup> Machines { get; private init; } = [];
 
@@ -74,7 +74,7 @@ public sealed class PaxosSetup : Setup
 
     internal PaxosSetup WithZooKeeperDefaults(Akka.Configuration.Config defaults) => new(this) { ZooKeeperDefaults = defaults };
 
-    public PaxosSetup WithTransport(ITransport transport) => new(this) { Transport = transport };
+    internal PaxosSetup WithTransport(ITransport transport) => new(this) { Transport = transport };
 
     /// <summary>
     /// For specs: sets the clock of the log's time, on which times to live, sessions, idempotency keys and the deadlines of state machines

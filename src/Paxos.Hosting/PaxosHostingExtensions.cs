@@ -155,7 +155,7 @@ public static class PaxosHostingExtensions
     }
 
     /// <summary>
-    /// Adds the health check <c>paxos.ready</c>, which fails while calls are not served (<see cref="PaxosReadinessCheck"/>). Do not use
+    /// Adds the health check <c>paxos.ready</c>, which fails while calls are not served. Do not use
     /// it to decide whether to restart the app, because a restart does not bring a majority back.
     /// </summary>
     /// <param name="failureStatus">Null: <see cref="HealthStatus.Unhealthy"/>.</param>

@@ -11,7 +11,7 @@ namespace Paxos.Hosting;
 /// before the check fails. On a client, the check is a read. With <c>paxos.cluster-role</c>, it is both, unless the node stands by.
 /// </summary>
 /// <remarks>It ignores a new state machine while a majority of the voters lacks it, so that a rollout goes on.</remarks>
-public sealed class PaxosReadinessCheck : IAkkaHealthCheck
+internal sealed class PaxosReadinessCheck : IAkkaHealthCheck
 {
     // An election takes less than this.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);

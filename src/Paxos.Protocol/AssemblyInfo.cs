@@ -7,6 +7,7 @@ using System.Runtime.CompilerServices;
 [assembly: InternalsVisibleTo("Paxos.Coordination.Tests")]
 [assembly: InternalsVisibleTo("Paxos.TestKit")]
 [assembly: InternalsVisibleTo("Paxos.Verification")]
+[assembly: InternalsVisibleTo("Paxos.ZooKeeper")]
 [assembly: InternalsVisibleTo("paxos")]
 [assembly: InternalsVisibleTo("Paxos.Protocol.Tests")]
 [assembly: InternalsVisibleTo("Paxos.Actors.Tests")]

@@ -3,14 +3,10 @@ using Paxos.ZooKeeper.Server;
 namespace Paxos.ZooKeeper;
 
 /// <summary>
-/// The commands of ZooKeeper's admin server, for the HTTP server of an app: GET /commands returns <see cref="List"/>, and
+/// The commands of ZooKeeper's admin server, for the HTTP server of a node: GET /commands returns <see cref="List"/>, and
 /// GET /commands/NAME returns <see cref="Answer"/>.
 /// </summary>
-/// <example><code>
-/// var admin = new ZooKeeperAdmin();
-/// var setup = PaxosSetup.Empty.WithZooKeeper(options, admin);
-/// </code></example>
-public sealed class ZooKeeperAdmin
+internal sealed class ZooKeeperAdmin
 {
     /// <summary>Null: the node has not started yet.</summary>
     internal ZooKeeperServer? Server { get; set; }

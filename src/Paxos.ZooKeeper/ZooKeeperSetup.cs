@@ -12,9 +12,12 @@ public static class ZooKeeperSetup
     public const string Name = ReplicatedTree.Group;
 
     /// <summary>Lets the node serve ZooKeeper's clients. Call it on all nodes.</summary>
-    /// <param name="admin">Answers the commands of ZooKeeper's admin server from then on.</param>
     /// <exception cref="Actors.Exceptions.PaxosConfigurationException">An option is wrong.</exception>
-    public static PaxosSetup WithZooKeeper(this PaxosSetup setup, ZooKeeperOptions? options = null, ZooKeeperAdmin? admin = null)
+    public static PaxosSetup WithZooKeeper(this PaxosSetup setup, ZooKeeperOptions? options = null) =>
+        setup.WithZooKeeper(options, admin: null);
+
+    /// <param name="admin">Answers the commands of ZooKeeper's admin server from then on.</param>
+    internal static PaxosSetup WithZooKeeper(this PaxosSetup setup, ZooKeeperOptions? options, ZooKeeperAdmin? admin)
     {
         var chosen = options ?? new ZooKeeperOptions();
         chosen.Check();

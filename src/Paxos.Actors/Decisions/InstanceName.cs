@@ -5,7 +5,7 @@ namespace Paxos.Actors.Decisions;
 /// <summary>
 /// Checks names of decisions and keys of registers: 1 to 512 bytes of UTF-8, no NUL, no empty, "." or ".." segment between slashes.
 /// </summary>
-public static class InstanceName
+internal static class InstanceName
 {
     public const int MaxBytes = TextRules.MaxNameBytes;
 

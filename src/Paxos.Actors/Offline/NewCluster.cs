@@ -150,6 +150,11 @@ internal static class NewCluster
 
         public void Start(NodeId node, IActorRef endpoint) => self = endpoint;
 
+        public string? ProblemAt(string address) => null;
+
+        // The node is alone.
+        public void SendTo(string address, NodeEnvelope envelope) { }
+
         public void Reach(NodeId node, string address, bool isItsWord) { }
 
         public void Send(NodeEnvelope envelope) => self?.Tell(envelope, ActorRefs.NoSender);

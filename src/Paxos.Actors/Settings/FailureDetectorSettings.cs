@@ -4,7 +4,7 @@ using Paxos.Actors.Exceptions;
 namespace Paxos.Actors.Settings;
 
 /// <summary>The settings of <c>paxos.hearing</c>. reference.conf describes each one.</summary>
-public sealed class FailureDetectorSettings
+internal sealed class FailureDetectorSettings
 {
     /// <exception cref="PaxosConfigurationException">A setting is missing or invalid.</exception>
     public FailureDetectorSettings(Config section)

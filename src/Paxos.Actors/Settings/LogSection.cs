@@ -7,7 +7,7 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Settings;
 
 /// <summary>The settings of <c>paxos.log</c> and <c>paxos.election</c>. reference.conf describes each one.</summary>
-public sealed class LogSection
+internal sealed class LogSection
 {
     private readonly int burstPages;
     private readonly long burstBytes;

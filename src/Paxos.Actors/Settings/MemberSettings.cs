@@ -21,4 +21,4 @@ public enum NodeRoles
 }
 
 /// <param name="Address">The address of the node's remoting, as HOST:PORT or akka.tcp://SYSTEM@HOST:PORT.</param>
-public sealed record MemberSettings(NodeId Id, string Address, NodeRoles Roles);
+internal sealed record MemberSettings(NodeId Id, string Address, NodeRoles Roles);

@@ -15,7 +15,7 @@ namespace Paxos.Actors.Settings;
 /// <summary>The settings of <c>paxos</c>, read and checked. reference.conf describes each one.</summary>
 public sealed class PaxosSettings
 {
-    public const int MaxRegisterGroups = 10_000;
+    internal const int MaxRegisterGroups = 10_000;
 
     /// <summary>The names of the register groups begin with this, except the first, which is <see cref="GroupId.Default"/>.</summary>
     internal const string RegisterGroupPrefix = "registers-";
@@ -28,7 +28,7 @@ public sealed class PaxosSettings
     private string? dataDirectory;
 
     /// <exception cref="PaxosConfigurationException">A setting is missing or invalid.</exception>
-    public PaxosSettings(Config paxos)
+    internal PaxosSettings(Config paxos)
         : this(paxos, remotingAddress: null)
     {
     }
@@ -140,7 +140,7 @@ public sealed class PaxosSettings
     }
 
     // Each caller gets a Config of its own, because Akka refuses a Config as its own fallback.
-    public static Config Defaults() => new(new HoconRoot(Reference.Value));
+    internal static Config Defaults() => new(new HoconRoot(Reference.Value));
 
     /// <summary>Values that are valid, but may not be what was meant. <see cref="SettingCheck"/> finds more.</summary>
     internal IReadOnlyList<string> Warnings => warnings;
@@ -150,12 +150,12 @@ public sealed class PaxosSettings
     public NodeId Node { get; }
 
     /// <summary>The nodes that form the cluster. Those of <c>paxos.founders</c> have an empty address.</summary>
-    public ImmutableSortedDictionary<NodeId, MemberSettings> Members { get; }
+    internal ImmutableSortedDictionary<NodeId, MemberSettings> Members { get; }
 
-    public MemberSettings Self { get; }
+    internal MemberSettings Self { get; }
 
     /// <summary>True if this node has the standing order to found a cluster whenever all founders are empty.</summary>
-    public bool Bootstrap { get; }
+    internal bool Bootstrap { get; }
 
     /// <summary>True if founders that are all on loopback need no order.</summary>
     internal bool FoundsOnLoopback { get; }
@@ -163,10 +163,10 @@ public sealed class PaxosSettings
     /// <summary>True if this start orders the founding.</summary>
     internal bool Init { get; }
 
-    public bool Join { get; }
+    internal bool Join { get; }
 
     /// <summary>True if an empty node joins the cluster if one exists, and otherwise waits for the order to found it.</summary>
-    public bool AutoJoin { get; }
+    internal bool AutoJoin { get; }
 
     internal TimeSpan FoundAfter { get; }
 
@@ -192,18 +192,18 @@ public sealed class PaxosSettings
     /// <summary>True if the data directory is new at each start, and is deleted at the end.</summary>
     internal bool HasTemporaryData { get; }
 
-    public string? HttpAddress { get; }
+    internal string? HttpAddress { get; }
 
-    public IReadOnlyList<string> HttpHosts { get; }
+    internal IReadOnlyList<string> HttpHosts { get; }
 
     /// <summary>True if the HTTP server serves only the users of the cluster.</summary>
-    public bool HasHttpUsers { get; }
+    internal bool HasHttpUsers { get; }
 
     /// <summary>A node that is cut off from the others serves the users that it knows for this long.</summary>
-    public TimeSpan UsersKnownFor { get; }
+    internal TimeSpan UsersKnownFor { get; }
 
     /// <summary>The ports that may be open to other machines without authentication: <c>nodes</c>, <c>http</c> and <c>zookeeper</c>.</summary>
-    public IReadOnlyList<string> InsecurePorts { get; }
+    internal IReadOnlyList<string> InsecurePorts { get; }
 
     /// <summary><c>text</c> or <c>json</c></summary>
     internal string LogFormat { get; }
@@ -215,25 +215,25 @@ public sealed class PaxosSettings
     internal BufferLimits Buffers { get; }
 
     /// <summary>The size of the state that this node can hold, in bytes. The lowest value among the voters is the quota of the cluster.</summary>
-    public long QuotaBytes { get; }
+    internal long QuotaBytes { get; }
 
-    public TimeSpan OperationTimeout { get; }
+    internal TimeSpan OperationTimeout { get; }
 
-    public TimeSpan HeartbeatInterval { get; }
+    internal TimeSpan HeartbeatInterval { get; }
 
-    public TimeSpan SilentAfter { get; }
+    internal TimeSpan SilentAfter { get; }
 
-    public int MaxInFlight { get; }
+    internal int MaxInFlight { get; }
 
-    public RetryDelays Retry { get; }
+    internal RetryDelays Retry { get; }
 
-    public int RoundsABlock { get; }
+    internal int RoundsABlock { get; }
 
-    public TimeSpan IdleAfter { get; }
+    internal TimeSpan IdleAfter { get; }
 
-    public int MaxLoaded { get; }
+    internal int MaxLoaded { get; }
 
-    public int PageNames { get; }
+    internal int PageNames { get; }
 
     /// <summary>Null: it depends on the size of the volume.</summary>
     internal long? DiskReserveBytes { get; }
@@ -241,38 +241,38 @@ public sealed class PaxosSettings
     /// <summary>A page of decisions ends at this size. With one more value, it still fits into the smallest frame.</summary>
     internal int DecisionPageBytes => Math.Min(Log.Options.PageBytes, NameRange.PageBytes);
 
-    public TimeSpan BackoffMin { get; }
+    internal TimeSpan BackoffMin { get; }
 
-    public TimeSpan BackoffMax { get; }
+    internal TimeSpan BackoffMax { get; }
 
     /// <summary>The node's clock and randomness, from the setup of its actor system.</summary>
     internal Platform Platform { get; init; } = Platform.Real;
 
     internal TimeProvider Time => Platform.Time;
 
-    public string JournalPlugin { get; }
+    internal string JournalPlugin { get; }
 
-    public int RegisterGroups { get; }
+    internal int RegisterGroups { get; }
 
     internal KeyLayout KeyLayout { get; }
 
     internal QuarantineSettings Quarantine { get; }
 
     /// <summary>True if this node keeps leases, locks and elections.</summary>
-    public bool KeepsLeases { get; }
+    internal bool KeepsLeases { get; }
 
     /// <summary>One of <see cref="ProtocolNames"/>. It keeps the logs of all groups for which <c>paxos.protocols</c> names no other.</summary>
-    public string Protocol { get; }
+    internal string Protocol { get; }
 
     /// <summary>The groups for which <c>paxos.protocols</c> names a protocol.</summary>
     internal IEnumerable<string> GroupsWithProtocol => protocols.Keys;
 
-    public FailureDetectorSettings FailureDetector { get; }
+    internal FailureDetectorSettings FailureDetector { get; }
 
     /// <summary>The node tells the others that it supports these <see cref="LogRules"/>, and no newer ones.</summary>
     internal ulong NewestLogRules { get; }
 
-    public LogSection Log { get; }
+    internal LogSection Log { get; }
 
     /// <summary>Returns the protocol that keeps the log of this group. All groups of the registers have the same.</summary>
     internal string ProtocolOf(GroupId group) =>

@@ -6,7 +6,7 @@ namespace Paxos.Actors.Settings;
 /// The protocols that can keep the log of a group, as they are called in the settings, on the disk, between the nodes and in the status. The
 /// names must never change.
 /// </summary>
-public static class ProtocolNames
+internal static class ProtocolNames
 {
     /// <summary>Multi-Paxos.</summary>
     public const string Paxos = "paxos";

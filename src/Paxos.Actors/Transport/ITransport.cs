@@ -9,7 +9,7 @@ namespace Paxos.Actors.Transport;
 /// them. It may deliver an envelope twice, unless the message is a <see cref="Protocol.Log.Submit"/>,
 /// <see cref="Protocol.Log.ConfirmRead"/>, <see cref="Protocol.Log.Reconfigure"/> or <see cref="Protocol.Log.Refused"/>.
 /// </summary>
-public interface ITransport
+internal interface ITransport
 {
     /// <summary>
     /// Called before the first <see cref="Send"/>, and again if the endpoint restarts. The endpoint gets every envelope that arrives.
@@ -21,14 +21,14 @@ public interface ITransport
     void Reach(NodeId node, string address, bool isItsWord);
 
     /// <summary>Returns why an address could not be reached, such as "Connection refused". Null: no reason is known.</summary>
-    string? ProblemAt(string address) => null;
+    string? ProblemAt(string address);
 
     /// <summary>Sends an envelope without waiting, from any thread. It does not throw if the peer cannot be reached.</summary>
     void Send(NodeEnvelope envelope);
 
     /// <summary>
-    /// Sends a heartbeat to whichever node has this address, even if <see cref="NodeEnvelope.To"/> names another. <c>paxos.discovery</c> needs this
-    /// method. The default drops the envelope.
+    /// Sends a heartbeat to whichever node has this address, even if <see cref="NodeEnvelope.To"/> names another.
+    /// <c>paxos.discovery</c> needs this method.
     /// </summary>
-    void SendTo(string address, NodeEnvelope envelope) { }
+    void SendTo(string address, NodeEnvelope envelope);
 }

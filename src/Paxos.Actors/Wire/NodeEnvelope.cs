@@ -9,7 +9,7 @@ namespace Paxos.Actors.Wire;
 /// a dead letter, because its message is repeated or not needed any more.
 /// </summary>
 /// <param name="Name">The name of the instance, for messages of decisions. Otherwise empty.</param>
-public sealed record NodeEnvelope(string Cluster, GroupId Group, uint Epoch, Member From, Member To, string Name, Message Message)
+internal sealed record NodeEnvelope(string Cluster, GroupId Group, uint Epoch, Member From, Member To, string Name, Message Message)
     : IDeadLetterSuppression
 {
     /// <summary>

@@ -70,12 +70,12 @@ internal sealed class MemberRoutes(Func<IMembers> members, Func<NodeStatus> stat
     {
         var node = Node((await JsonBody.ReadAsync(context, AdminJson.Http.LeaderRequest, MaxBytes)).Id);
         await audit.RecordAsync(context, $"made {node} the leader", TransferAsync(), _ => true);
-        var http = status().Groups[0].Voters.FirstOrDefault(voter => voter.Id == node)?.Http;
+        var http = status().Groups[0].Voters.FirstOrDefault(voter => voter.Id == new NodeId(node))?.Http;
         await context.Response.WriteAsJsonAsync(
-            new LeaderDocument(node.ToString(), http), AdminJson.Http.LeaderDocument, cancellationToken: context.RequestAborted);
+            new LeaderDocument(node, http), AdminJson.Http.LeaderDocument, cancellationToken: context.RequestAborted);
         return null;
 
-        async Task<NodeId> TransferAsync()
+        async Task<string> TransferAsync()
         {
             await members().TransferLeadershipAsync(node, context.RequestAborted);
             return node;
@@ -99,10 +99,10 @@ internal sealed class MemberRoutes(Func<IMembers> members, Func<NodeStatus> stat
         }
     }
 
-    private static NodeId Node(string? given) => given?.Trim() switch
+    private static string Node(string? given) => given?.Trim() switch
     {
         null => throw new ArgumentException("The field 'id' is missing. It names the node."),
-        var id when NodeId.IsValid(id) => new NodeId(id),
+        var id when NodeId.IsValid(id) => id,
         _ => throw new ArgumentException(
             $"The id is '{Excerpt.Of(given)}', which is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ ."),
     };

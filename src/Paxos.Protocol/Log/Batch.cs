@@ -9,7 +9,7 @@ namespace Paxos.Protocol.Log;
 /// <param name="TimeMs">The log's time in milliseconds.</param>
 /// <param name="WallMs">The leader's wall clock, in milliseconds since 1970 UTC. It may be wrong.</param>
 /// <param name="Commands">Each encoded by <see cref="Command.Encode"/>. A batch without commands only moves the log's time.</param>
-public sealed record Batch(Ballot Ballot, ulong TimeMs, ulong WallMs, EquatableArray<Value> Commands)
+internal sealed record Batch(Ballot Ballot, ulong TimeMs, ulong WallMs, EquatableArray<Value> Commands)
 {
     // Estimates.
     private const int HeaderBytes = 128;

@@ -19,15 +19,15 @@ public readonly record struct Entry(EntryKind Kind, Value Value)
 {
     public static readonly Entry NoOp;
 
-    public static Entry Of(Batch batch) => new(EntryKind.Batch, batch.Encode());
+    internal static Entry Of(Batch batch) => new(EntryKind.Batch, batch.Encode());
 
-    public static Entry Of(Configuration configuration) => new(EntryKind.Configuration, configuration.Encode());
+    internal static Entry Of(Configuration configuration) => new(EntryKind.Configuration, configuration.Encode());
 
     /// <summary>In bytes.</summary>
     public int Size => Value.Bytes.Length;
 
     /// <exception cref="FormatException">The value does not fit the kind, so no node could apply the entry.</exception>
-    public void Check()
+    internal void Check()
     {
         if (Kind == EntryKind.Batch)
             Batch.Check(Value);
@@ -35,13 +35,13 @@ public readonly record struct Entry(EntryKind Kind, Value Value)
             Configuration.Decode(Value);
     }
 
-    public void Write(CanonicalWriter writer)
+    internal void Write(CanonicalWriter writer)
     {
         writer.Number((ulong)Kind);
         writer.Bytes(Value.Bytes.Span);
     }
 
-    public static Entry Read(ref CanonicalReader reader) =>
+    internal static Entry Read(ref CanonicalReader reader) =>
         new((EntryKind)reader.Number(), new Value(reader.Bytes().ToArray()));
 
     public override string ToString() => Kind switch

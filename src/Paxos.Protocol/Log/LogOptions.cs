@@ -1,7 +1,7 @@
 namespace Paxos.Protocol.Log;
 
 /// <summary>The limits and delays of a replicated log. Safety does not depend on them.</summary>
-public sealed record LogOptions
+internal sealed record LogOptions
 {
     public static readonly LogOptions Default = new();
 

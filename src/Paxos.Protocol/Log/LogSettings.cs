@@ -3,7 +3,7 @@ namespace Paxos.Protocol.Log;
 /// <summary>
 /// Settings on which the results of commands depend. The leader writes its values into the log, and they apply from that entry on.
 /// </summary>
-public sealed record LogSettings
+internal sealed record LogSettings
 {
     public static readonly LogSettings Default = new();
 

@@ -44,7 +44,7 @@ public sealed record ReadConfirmed(ulong Id, ulong Slot) : Message
     public override string ToString() => $"ReadConfirmed({Id}, {Slot})";
 }
 
-public enum Refusal : byte
+internal enum Refusal : byte
 {
     NotLeader,
 
@@ -67,32 +67,32 @@ public enum Refusal : byte
 /// <summary>Answers a request that the sender has not proposed and never will.</summary>
 /// <param name="Leader">The leader, if the sender knows one.</param>
 /// <param name="Lacking">The nodes that have not caught up, for <see cref="Refusal.Behind"/>.</param>
-public sealed record Refused(ulong Id, Refusal Why, NodeId Leader, EquatableArray<NodeId> Lacking = default) : Message
+internal sealed record Refused(ulong Id, Refusal Why, NodeId Leader, EquatableArray<NodeId> Lacking = default) : Message
 {
     public override string ToString() =>
         $"Refused({Id}, {Why}{(Lacking.Count == 0 ? "" : $": {string.Join(", ", Lacking)}")}{(Leader == default ? "" : $", leader {Leader}")})";
 }
 
 /// <summary>Asks the leader to make this the next configuration, or whether the change to it is done.</summary>
-public sealed record Reconfigure(ulong Id, Configuration Next) : Message
+internal sealed record Reconfigure(ulong Id, Configuration Next) : Message
 {
     public override string ToString() => $"Reconfigure({Id}, {Next})";
 }
 
 /// <summary>Asks the leader to let this voter lead.</summary>
-public sealed record Transfer(ulong Id, NodeId To) : Message
+internal sealed record Transfer(ulong Id, NodeId To) : Message
 {
     public override string ToString() => $"Transfer({To})";
 }
 
 /// <summary>To the local proposer. This node must never lead again, because its replica has diverged or stopped.</summary>
-public sealed record Resign : Message
+internal sealed record Resign : Message
 {
     public override string ToString() => "Resign";
 }
 
 /// <summary>To the local clients. Default: there is no leader, or it is unreachable.</summary>
-public sealed record LeaderIs(NodeId Leader, Ballot Ballot) : Message
+internal sealed record LeaderIs(NodeId Leader, Ballot Ballot) : Message
 {
     public override string ToString() => $"LeaderIs({(Leader == default ? "nobody" : Leader)})";
 }
@@ -110,13 +110,13 @@ public sealed record Entries(ulong First, EquatableArray<Entry> Items) : Message
 
 /// <summary>Learner to local acceptor. A durable snapshot contains everything up to this slot.</summary>
 /// <param name="At">The highest ballot of the batches in the snapshot. None: the log has the slot.</param>
-public sealed record Trim(ulong Through, Ballot At = default) : Message
+internal sealed record Trim(ulong Through, Ballot At = default) : Message
 {
     public override string ToString() => $"Trim({Through})";
 }
 
 /// <summary>Proposer to local learner. Asks for <see cref="Applied"/> when this slot is applied.</summary>
-public sealed record WhenApplied(ulong Slot) : Message
+internal sealed record WhenApplied(ulong Slot) : Message
 {
     public override string ToString() => $"WhenApplied({Slot})";
 }
@@ -125,7 +125,7 @@ public sealed record WhenApplied(ulong Slot) : Message
 /// <param name="TimeMs">The log's time after that slot, in milliseconds. A new leader continues from it.</param>
 /// <param name="Rules">The <see cref="LogRules"/> after that slot.</param>
 /// <param name="At">The highest ballot of all batches up to that slot.</param>
-public sealed record Applied(ulong Slot, ulong TimeMs, ulong Rules = 0, Ballot At = default) : Message
+internal sealed record Applied(ulong Slot, ulong TimeMs, ulong Rules = 0, Ballot At = default) : Message
 {
     /// <inheritdoc cref="ILogConsumer.Settings"/>
     internal ReplicatedSettings? Settings { get; init; }
@@ -137,7 +137,7 @@ public sealed record Applied(ulong Slot, ulong TimeMs, ulong Rules = 0, Ballot A
 }
 
 /// <summary>Learner to local proposer. The configuration is in force after this slot, which holds its entry.</summary>
-public sealed record InForce(Configuration Configuration, ulong Slot) : Message
+internal sealed record InForce(Configuration Configuration, ulong Slot) : Message
 {
     public override string ToString() => $"InForce({Configuration}, since {Slot})";
 }
@@ -146,7 +146,7 @@ public sealed record InForce(Configuration Configuration, ulong Slot) : Message
 /// Learner to local proposer. At this deadline, the leader must propose an entry, because only entries move the log's time.
 /// </summary>
 /// <param name="TimeMs">In the log's time, in milliseconds. <see cref="ulong.MaxValue"/>: there is no deadline.</param>
-public sealed record Due(ulong TimeMs) : Message
+internal sealed record Due(ulong TimeMs) : Message
 {
     /// <inheritdoc cref="ILogConsumer.HasUserDeadline"/>
     internal bool HasUserDeadline { get; init; }
@@ -158,7 +158,7 @@ public sealed record Due(ulong TimeMs) : Message
 /// <param name="From">The first slot without its entry.</param>
 /// <param name="Through">Everything up to this slot is chosen.</param>
 /// <param name="At">The node that reported this.</param>
-public sealed record Missing(ulong From, ulong Through, NodeId At) : Message
+internal sealed record Missing(ulong From, ulong Through, NodeId At) : Message
 {
     /// <summary>
     /// True if the proposer sends this in phase 1. Then <see cref="From"/> is the slot of its Prepare, and the log may be longer by now.
@@ -169,13 +169,13 @@ public sealed record Missing(ulong From, ulong Through, NodeId At) : Message
 }
 
 /// <summary>Acceptor to local learner. The journal is read, with chosen entries up to this slot. Earlier requests may be lost.</summary>
-public sealed record LogIsRead(ulong Through) : Message
+internal sealed record LogIsRead(ulong Through) : Message
 {
     public override string ToString() => $"LogIsRead({Through})";
 }
 
 /// <summary>Acceptor to local learner. A page of fetched entries is written, so the learner may ask for the next.</summary>
-public sealed record Kept : Message
+internal sealed record Kept : Message
 {
     /// <summary>The last slot of the page.</summary>
     internal ulong Last { get; init; }
@@ -195,7 +195,7 @@ public sealed record Fetch(ulong From) : Message
 }
 
 /// <summary>Answers a <see cref="Fetch"/> of trimmed entries. The learner on the sender's node has a snapshot of them.</summary>
-public sealed record Trimmed(ulong Through) : Message
+internal sealed record Trimmed(ulong Through) : Message
 {
     public override string ToString() => $"Trimmed({Through})";
 }

@@ -3,10 +3,10 @@ using System.Collections.Immutable;
 namespace Paxos.Protocol;
 
 /// <summary>A node and its incarnation. A node that lost its disk has a new incarnation, so it is not taken for the old member.</summary>
-public readonly record struct Member(NodeId Id, Incarnation Incarnation);
+internal readonly record struct Member(NodeId Id, Incarnation Incarnation);
 
 /// <summary>The voters, the learners and the quorum rule of a cluster. Votes count only within one configuration.</summary>
-public sealed class Configuration : IEquatable<Configuration>
+internal sealed class Configuration : IEquatable<Configuration>
 {
     /// <summary>
     /// A new cluster that begins with the data of an old one starts at the next multiple of this epoch. So members of the old cluster know

@@ -6,7 +6,7 @@ namespace Paxos.Protocol;
 /// The number of votes that make a quorum in each phase. Each phase-1 quorum must share a voter with each phase-2 quorum. Paxos requires
 /// nothing else ("Flexible Paxos", 2016).
 /// </summary>
-public readonly record struct QuorumRule(int Phase1, int Phase2)
+internal readonly record struct QuorumRule(int Phase1, int Phase2)
 {
     public static QuorumRule Majority(int voters) => new(voters / 2 + 1, voters / 2 + 1);
 

@@ -77,7 +77,7 @@ public sealed record Chosen(Ballot Ballot, ulong First, ulong Through, bool Want
 
 /// <summary>Member to leader. The sender has all chosen entries up to this slot, and a voter has them on disk.</summary>
 /// <param name="IsInMemory">True if the sender has no acceptor, so it does not count as a copy of the log.</param>
-public sealed record Learned(ulong Through, bool IsInMemory = false) : Message
+internal sealed record Learned(ulong Through, bool IsInMemory = false) : Message
 {
     public override string ToString() => $"Learned({Through}{(IsInMemory ? ", in memory" : "")})";
 }
@@ -100,14 +100,14 @@ public sealed record TakeOver(Ballot Ballot) : Message
 }
 
 /// <summary>Proposer to local acceptor. Asks for its promise.</summary>
-public sealed record Observe : Message
+internal sealed record Observe : Message
 {
     public override string ToString() => "Observe";
 }
 
 /// <summary>Acceptor to local proposer. Reports the highest ballot, and whether its node leads.</summary>
 /// <param name="IsRemembered">True if the acceptor read this promise from its journal, and has promised nothing since.</param>
-public sealed record Observed(Ballot Ballot, bool IsLeading, bool IsRemembered = false) : Message
+internal sealed record Observed(Ballot Ballot, bool IsLeading, bool IsRemembered = false) : Message
 {
     public override string ToString() => $"Observed({Ballot}{(IsLeading ? ", leading" : "")}{(IsRemembered ? ", remembered" : "")})";
 }

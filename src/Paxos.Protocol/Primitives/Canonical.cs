@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Text;
 
 namespace Paxos.Protocol;
@@ -8,8 +7,7 @@ namespace Paxos.Protocol;
 /// Writes values in a format in which equal values have equal bytes. The exhaustive check compares states by their bytes.
 /// </summary>
 /// <param name="capacity">The initial size of the buffer in bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CanonicalWriter(int capacity = 256)
+internal sealed class CanonicalWriter(int capacity = 256)
 {
     public const int MaxNumberBytes = 10;
 
@@ -87,8 +85,7 @@ public sealed class CanonicalWriter(int capacity = 256)
 /// <summary>
 /// Reads what <see cref="CanonicalWriter"/> wrote. Throws <see cref="FormatException"/> if the bytes are incomplete or invalid.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct CanonicalReader(ReadOnlySpan<byte> bytes)
+internal ref struct CanonicalReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> rest = bytes;
 

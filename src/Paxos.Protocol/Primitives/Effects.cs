@@ -1,5 +1,4 @@
 using System.Collections;
-using System.ComponentModel;
 
 namespace Paxos.Protocol;
 
@@ -7,12 +6,10 @@ namespace Paxos.Protocol;
 public abstract record Message;
 
 /// <summary>A change of state that a role must remember after a crash. Applying an event twice changes nothing.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Event;
+internal abstract record Event;
 
 /// <summary>The timers of the roles. Starting a running timer restarts it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Timer
+internal enum Timer
 {
     /// <summary>Repeats unanswered messages, or tries a higher ballot.</summary>
     Retry,
@@ -34,8 +31,7 @@ public enum Timer
 }
 
 /// <summary>An action that a role requests. The host carries it out.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Effect
+internal abstract record Effect
 {
     private Effect() { }
 

@@ -4,7 +4,7 @@ namespace Paxos.Protocol;
 /// The name of a group, with the rules of <see cref="NodeId"/>. All groups run on the same nodes. Each group has its own log, leader and
 /// configuration.
 /// </summary>
-public readonly record struct GroupId
+internal readonly record struct GroupId
 {
     public static readonly GroupId Default = new("default");
 

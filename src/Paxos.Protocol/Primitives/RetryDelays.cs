@@ -4,7 +4,7 @@ namespace Paxos.Protocol;
 /// The delays after which a role repeats a message: <paramref name="Base"/> first, then doubled with each attempt up to
 /// <paramref name="Max"/>. The host draws them at random, so two competing proposers do not block each other for ever.
 /// </summary>
-public sealed record RetryDelays(TimeSpan Base, TimeSpan Max)
+internal sealed record RetryDelays(TimeSpan Base, TimeSpan Max)
 {
     public static readonly RetryDelays Default = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1));
 

@@ -1,6 +1,6 @@
 namespace Paxos.Protocol;
 
-public enum Role
+internal enum Role
 {
     Acceptor,
     Proposer,

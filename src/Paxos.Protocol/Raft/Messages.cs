@@ -103,7 +103,7 @@ public sealed record TimeoutNow(ulong Term) : Message
 /// <see cref="AppendEntries"/>. Without periodic messages of the leader, nobody would notice otherwise while the sender's process runs.
 /// </summary>
 /// <param name="Term">0 if the sender cannot read its journal.</param>
-public sealed record LeaderWanted(ulong Term) : Message
+internal sealed record LeaderWanted(ulong Term) : Message
 {
     public override string ToString() => $"LeaderWanted({Term})";
 }

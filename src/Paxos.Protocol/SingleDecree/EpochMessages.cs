@@ -1,12 +1,10 @@
-using System.ComponentModel;
-
 namespace Paxos.Protocol.SingleDecree;
 
 /// <summary>A message between nodes while the voters of the decisions change. It concerns all instances at once.</summary>
-public abstract record EpochMessage : Message;
+internal abstract record EpochMessage : Message;
 
 /// <summary>What an acceptor holds for one instance: the chosen value, or the last proposal that it accepted.</summary>
-public sealed record InstanceCopy(string Name, Proposal? Accepted, Value? Chosen)
+internal sealed record InstanceCopy(string Name, Proposal? Accepted, Value? Chosen)
 {
     public override string ToString() => Chosen is { } chosen ? $"{Name}: chosen {chosen}" : $"{Name}: accepted {Accepted}";
 }
@@ -17,7 +15,7 @@ public sealed record InstanceCopy(string Name, Proposal? Accepted, Value? Chosen
 /// True if the sender knows a node that has opened the previous epoch. If it is false, a node that has not opened the previous epoch must
 /// not make the promise. Otherwise, no node might be left to open that epoch.
 /// </param>
-public sealed record Copy(uint Epoch, ulong After, bool IsPreceded) : EpochMessage
+internal sealed record Copy(uint Epoch, ulong After, bool IsPreceded) : EpochMessage
 {
     /// <summary>The <see cref="Configuration.HasStore"/> of the epoch. Release 0.4.0 chooses the format of its pages by it.</summary>
     internal bool HasStore { get; init; }
@@ -32,7 +30,7 @@ public sealed record Copy(uint Epoch, ulong After, bool IsPreceded) : EpochMessa
 /// <param name="Source">The sender. Only the incarnation that voted counts.</param>
 /// <param name="Opened">The last configuration that the sender had opened, or null.</param>
 /// <param name="Next">The next page begins after this number.</param>
-public sealed record Copies(
+internal sealed record Copies(
     uint Epoch, Member Source, Configuration? Opened, ulong After, ulong Next, bool IsLast, EquatableArray<InstanceCopy> Items) : EpochMessage
 {
     /// <summary>Besides the items, the receiver must copy the sender's store up to this position.</summary>
@@ -46,12 +44,10 @@ public sealed record Copies(
 }
 
 /// <summary>The host must read this page, and then call <see cref="Epochs.OnPage"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PageWanted(NodeId To, uint Epoch, Configuration? Opened, ulong After) : Effect.Told;
+internal sealed record PageWanted(NodeId To, uint Epoch, Configuration? Opened, ulong After) : Effect.Told;
 
 /// <summary>The host must pass these to the acceptors. When they are durable, it must call <see cref="Epochs.OnTaken"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CopiesArrived(uint Epoch, Member Source, ulong After, EquatableArray<InstanceCopy> Items) : Effect.Told
+internal sealed record CopiesArrived(uint Epoch, Member Source, ulong After, EquatableArray<InstanceCopy> Items) : Effect.Told
 {
     /// <inheritdoc cref="Copies.StoredThrough"/>
     internal ulong StoredThrough { get; init; }
@@ -63,5 +59,4 @@ public sealed record CopiesArrived(uint Epoch, Member Source, ulong After, Equat
 /// <summary>Where a page ends, and which epoch its source had opened.</summary>
 internal readonly record struct PageExtent(uint OpenEpoch, ulong Next, bool IsLast);
 
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EpochIsOpen(uint Epoch) : Effect.Told;
+internal sealed record EpochIsOpen(uint Epoch) : Effect.Told;

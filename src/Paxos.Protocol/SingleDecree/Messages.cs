@@ -1,7 +1,7 @@
 namespace Paxos.Protocol.SingleDecree;
 
-/// <summary>A message between the roles of one instance.</summary>
-public abstract record InstanceMessage : Message;
+/// <summary>A message between the roles of one decision.</summary>
+public abstract record DecisionMessage : Message;
 
 public readonly record struct Proposal(Ballot Ballot, Value Value)
 {
@@ -42,19 +42,19 @@ public sealed record Nack(Ballot Ballot, Ballot Promised) : DecisionNack
 
 /// <summary>Asks an acceptor what it has accepted, for a read. It needs no promise, so it does not disturb proposers.</summary>
 /// <param name="Ballot">Identifies the read round.</param>
-public sealed record Query(Ballot Ballot) : InstanceMessage
+public sealed record Query(Ballot Ballot) : DecisionMessage
 {
     public override string ToString() => $"Query({Ballot})";
 }
 
 /// <summary>Answers a <see cref="Query"/>.</summary>
-public sealed record Report(Ballot Ballot, Proposal? Accepted) : InstanceMessage
+public sealed record Report(Ballot Ballot, Proposal? Accepted) : DecisionMessage
 {
     public override string ToString() => Accepted is { } accepted ? $"Report({Ballot}, accepted {accepted})" : $"Report({Ballot})";
 }
 
 /// <summary>Asks a node for the chosen value. A node that does not know it does not answer.</summary>
-public sealed record Learn : InstanceMessage
+public sealed record Learn : DecisionMessage
 {
     public override string ToString() => "Learn";
 }

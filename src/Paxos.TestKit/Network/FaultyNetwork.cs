@@ -11,8 +11,8 @@ using Paxos.TestKit.Runtime;
 namespace Paxos.TestKit.Network;
 
 /// <summary>
-/// A network between actor systems in one process, in which a spec can make faults happen. Pass the result of <see cref="Join"/> to
-/// <see cref="PaxosSetup"/> as the transport. Without a fault, messages arrive at once and in order.
+/// A network between actor systems in one process, in which a spec can make faults happen. Without a fault, messages arrive
+/// at once and in order.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -53,12 +53,12 @@ public sealed class FaultyNetwork
     private readonly HashSet<string> apps = [];
 
     // Null until a fault has a condition.
-    private SentAccepts? accepts;
+    private SentMessages? carried;
 
     // Null: any node may join.
     private readonly HashSet<string>? names;
 
-    public FaultyNetwork()
+    internal FaultyNetwork()
     {
     }
 
@@ -73,7 +73,7 @@ public sealed class FaultyNetwork
     }
 
     /// <summary>A transport for one more actor system. It replaces an older system of the same name.</summary>
-    public ITransport Join() => new Link(this);
+    internal ITransport Join() => new Link(this);
 
     /// <summary>Loses the next <paramref name="times"/> messages of this type that match. Null matches any node or group.</summary>
     public Fault Lose<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
@@ -146,10 +146,12 @@ public sealed class FaultyNetwork
         Add(FaultKind.Watch, from, to, int.MaxValue, group, matches: Required(matches));
 
     /// <summary>Loses all messages that match.</summary>
-    public Fault Lose(Func<NodeEnvelope, bool> matches) => Add(new Fault(FaultKind.Lose, matches, int.MaxValue, "Lose what matches", time));
+    internal Fault Lose(Func<NodeEnvelope, bool> matches) =>
+        Add(new Fault(FaultKind.Lose, matches, int.MaxValue, "Lose what matches", time));
 
     /// <summary>Counts the messages that match. They arrive unchanged.</summary>
-    public Fault Watch(Func<NodeEnvelope, bool> matches) => Add(new Fault(FaultKind.Watch, matches, int.MaxValue, "Watch what matches", time));
+    internal Fault Watch(Func<NodeEnvelope, bool> matches) =>
+        Add(new Fault(FaultKind.Watch, matches, int.MaxValue, "Watch what matches", time));
 
     /// <summary>Delivers the messages that this fault has held back, the newest first.</summary>
     public void Release(Fault fault)
@@ -292,7 +294,7 @@ public sealed class FaultyNetwork
             foreach (var node in (string?[])[from, to])
                 _ = node is null ? default : Id(node);
             if (matches is not null)
-                accepts ??= new SentAccepts();
+                carried ??= new SentMessages();
         }
         return Add(Fault.Of(time, kind, from, to, times, group, by, matches));
     }
@@ -316,7 +318,7 @@ public sealed class FaultyNetwork
             if (link is { IsDead: true } || (sent is NodeEnvelope envelope && cuts.Stop(envelope.From.Id, envelope.To.Id)))
                 return false;
 
-            accepts?.Note(sent);
+            carried?.Note(sent);
             foreach (var fault in faults)
             {
                 if (!fault.Meets(sent))
@@ -405,6 +407,11 @@ public sealed class FaultyNetwork
                     network.links[self] = this;
             }
         }
+
+        public string? ProblemAt(string address) => null;
+
+        // This network has no addresses.
+        public void SendTo(string address, NodeEnvelope envelope) { }
 
         public void Reach(NodeId node, string address, bool isItsWord)
         {

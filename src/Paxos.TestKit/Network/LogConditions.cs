@@ -38,7 +38,8 @@ public static class LogConditions
         });
 
     /// <summary>Returns true if this message answers an Accept for such a write. Set the fault before that Accept is sent.</summary>
-    public static bool IsFor(this LogAccepted accepted, string text) => SentAccepts.AnsweredBy(accepted)?.IsFor(text) == true;
+    public static bool IsFor(this LogAccepted accepted, string text) =>
+        SentMessages.AnsweredBy(accepted) is LogAccept accept && accept.IsFor(text);
 
     private static bool Contains(Value payload, string text) =>
         payload.Bytes.Span.IndexOf(Encoding.UTF8.GetBytes(text)) >= 0

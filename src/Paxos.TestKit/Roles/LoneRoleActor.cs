@@ -45,7 +45,7 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
             case Relayed { Told: RowsMarked } or TakeInstances or RetryNow when waiter is not null && !isStopping && Sender.Equals(child):
                 AnswerWaiter();
                 break;
-            case InstanceMessage or Decision.Request or RetryNow or Halt when waiter is not null:
+            case DecisionMessage or Decision.Request or RetryNow or Halt when waiter is not null:
                 Stash.Stash();
                 break;
             case Halt halt:
@@ -58,12 +58,12 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
             case RetryNow or Decision.Request when child.IsNobody():
                 Sender.Tell(new Status.Failure(new InvalidOperationException("The role is stopped. Call RestartAsync first.")));
                 break;
-            case InstanceMessage when child.IsNobody():
+            case DecisionMessage when child.IsNobody():
                 break;
             case RetryNow:
                 child.Forward(message);
                 break;
-            case InstanceMessage fromPeer when peers.IdOf(Sender) is { } peer:
+            case DecisionMessage fromPeer when peers.IdOf(Sender) is { } peer:
                 Deliver(peer, fromPeer);
                 break;
             case Decision.Request { Name: RoleHarness.Name } request when role == NodeRoles.Proposer:
@@ -86,7 +86,7 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
 
     protected override void PostStop() => store?.Dispose();
 
-    private void Deliver(NodeId from, InstanceMessage message)
+    private void Deliver(NodeId from, DecisionMessage message)
     {
         if (role != NodeRoles.Learner)
             child.Tell(new Delivery(from, RoleHarness.Name, message));

@@ -116,7 +116,7 @@ public sealed class RoleHarness : IAsyncDisposable
     /// </summary>
     /// <inheritdoc cref="LoseAsync"/>
     public async Task<TMessage> DeliverAsync<TMessage>(RoleHarness to, TimeSpan? within = null)
-        where TMessage : InstanceMessage
+        where TMessage : DecisionMessage
     {
         var message = await LoseAsync<TMessage>(to, within).ConfigureAwait(false);
         to.Ref.Tell(message, Ref);
@@ -132,7 +132,7 @@ public sealed class RoleHarness : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The two were not connected with <see cref="ConnectManuallyAsync"/>.</exception>
     /// <exception cref="TimeoutException">The role has sent no such message in time. The error lists those that wait.</exception>
     public Task<TMessage> LoseAsync<TMessage>(RoleHarness to, TimeSpan? within = null)
-        where TMessage : InstanceMessage
+        where TMessage : DecisionMessage
     {
         ThrowIfDisposed();
         to.ThrowIfDisposed();

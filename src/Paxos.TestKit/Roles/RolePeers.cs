@@ -52,6 +52,11 @@ internal sealed class RolePeers : ISimulatedTransport
         FirstSent.TrySetResult();
     }
 
+    public string? ProblemAt(string address) => null;
+
+    // The peers have no addresses.
+    public void SendTo(string address, NodeEnvelope envelope) { }
+
     public void Reach(NodeId node, string address, bool isItsWord)
     {
         // This transport finds peers by their names.

@@ -6,4 +6,4 @@ namespace Paxos.ZooKeeper;
 /// <param name="Watches">The watches of these connections.</param>
 /// <param name="Sessions">The sessions of the whole ensemble.</param>
 /// <param name="Znodes">The nodes of the tree.</param>
-public sealed record ZooKeeperStatus(string Address, bool IsServing, int Clients, int Watches, int Sessions, int Znodes);
+internal sealed record ZooKeeperStatus(string Address, bool IsServing, int Clients, int Watches, int Sessions, int Znodes);

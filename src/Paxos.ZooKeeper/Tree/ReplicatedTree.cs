@@ -4,6 +4,7 @@ using Paxos.Actors.StateMachines;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.ZooKeeper.Records;
+using SessionState = Paxos.ZooKeeper.Records.SessionState;
 
 namespace Paxos.ZooKeeper.Tree;
 

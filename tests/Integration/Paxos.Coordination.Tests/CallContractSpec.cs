@@ -151,7 +151,7 @@ public sealed class CallContractSpec
         await app.System.Terminate();
         Task[] calls =
         [
-            node.BackupAsync(Stream.Null), node.Members.RemoveAsync(new("b")), node.Members.TransferLeadershipAsync(new("b")),
+            node.BackupAsync(Stream.Null), node.Members.RemoveAsync("b"), node.Members.TransferLeadershipAsync("b"),
             node.Members.PauseHealingAsync(), node.Registers.ReadAsync("key", Consistency.Local),
             FirstAsync(node.Registers.WatchAsync("key", isPrefix: false, options: new() { Consistency = Consistency.Local })),
             app.Sum.QueryAsync((Sum sum) => sum.Total),

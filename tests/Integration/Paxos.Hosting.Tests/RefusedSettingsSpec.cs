@@ -51,7 +51,9 @@ public sealed class RefusedSettingsSpec : IDisposable
 
         await host.StartAsync(TestContext.Current.CancellationToken);
 
-        Assert.Single(host.Services.GetRequiredService<PaxosExtension>().Settings.Members);
+        var node = host.Services.GetRequiredService<PaxosExtension>();
+        await node.ReadyAsync(TestContext.Current.CancellationToken);
+        Assert.Single(node.Status.Groups[0].Voters);
         await host.StopAsync(TestContext.Current.CancellationToken);
     }
 

@@ -130,8 +130,8 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
     }
 
     private static async Task ExchangeAsync<TRequest, TReply>(RoleHarness proposer, params RoleHarness[] acceptors)
-        where TRequest : InstanceMessage
-        where TReply : InstanceMessage
+        where TRequest : DecisionMessage
+        where TReply : DecisionMessage
     {
         foreach (var acceptor in acceptors)
         {

@@ -132,7 +132,7 @@ async Task BeginReplacementAsync()
         {
             // Node a refuses the change until it has heard the new c.
             if (change is null or { IsFaulted: true })
-                change = cluster["a"].Members.ReplaceAsync(new NodeId("c"));
+                change = cluster["a"].Members.ReplaceAsync(new("c"));
             return cluster["a"].Status.Groups[0].Epoch > Configuration.FirstEpoch;
         },
         "the old c has lost its vote");
@@ -167,7 +167,7 @@ async Task WipeAndStartAsync(string node, string more)
 async Task LetALeadAsync()
 {
     await cluster.ReadyAsync();
-    await cluster["a"].Members.TransferLeadershipAsync(new NodeId("a"));
+    await cluster["a"].Members.TransferLeadershipAsync(new("a"));
     Assert.Equal("a", await cluster.LeaderAsync());
 }
 

@@ -11,7 +11,7 @@ namespace Paxos.Actors.Registers;
 /// Spreads the keys of the registers over groups, each with its own log and leader. The number of groups decides the group of a key, so it
 /// must be the same on all nodes and never change.
 /// </summary>
-public static class RegisterGroups
+internal static class RegisterGroups
 {
     /// <summary>The highest value of <c>paxos.registers.groups</c>.</summary>
     public const int Max = PaxosSettings.MaxRegisterGroups;

@@ -49,15 +49,19 @@ public interface IStateMachineClient<TCommand, TResult>
     /// <exception cref="NotAppliedException">There was no answer in time.</exception>
     Task<TResult> QueryAsync(TCommand question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default);
 
-    /// <inheritdoc cref="IReplicatedMachine{TCommand,TResult}.QueryAsync{TMachine,TAnswer}"/>
+    /// <summary>
+    /// Asks this node's machine with a function that runs between two commands. The function must be quick, change nothing, and return
+    /// values: not a collection that later commands change.
+    /// </summary>
+    /// <example><code>long balance = await bank.QueryAsync((Bank bank) => bank.BalanceOf("alice"));</code></example>
+    /// <param name="question">If it throws, the call throws the same exception.</param>
+    /// <param name="consistency">How recent the answer must be.</param>
+    /// <exception cref="ArgumentException">The machine has another type.</exception>
+    /// <exception cref="NotAppliedException">There was no answer in time.</exception>
     /// <exception cref="NotSupportedException">The app is a client, which has no replica on which the function could run.</exception>
     Task<TAnswer> QueryAsync<TMachine, TAnswer>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
-        where TMachine : StateMachine<TCommand, TResult> => this is IReplicatedMachine<TCommand, TResult> local
-            ? local.QueryAsync(question, consistency, ct)
-            : throw new NotSupportedException(
-                $"A query that is passed as a delegate needs a replica in this process, and this app has no replica of '{Name}'. "
-                + "Override Query in the state machine, and send the query as a command.");
+        where TMachine : StateMachine<TCommand, TResult>;
 
     /// <summary>
     /// Watches the machine's notifications about a topic (<see cref="StateMachine{TCommand,TResult}.Notify"/>), in order. The first event

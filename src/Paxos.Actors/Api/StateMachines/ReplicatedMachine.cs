@@ -22,9 +22,9 @@ internal sealed class ReplicatedMachine<TCommand, TResult>(
     public ReplicatedMachine<TCommand, TResult> WithInlineContinuations() =>
         new(Name, calls.WithInlineContinuations(), rules, commands, results, unreadable, refuseWrite);
 
-    public Task<TAnswer> QueryAsync<TMachine, TAnswer>(
-        Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
-        where TMachine : StateMachine<TCommand, TResult> => rules.Machine is TMachine
+    public override Task<TAnswer> QueryAsync<TMachine, TAnswer>(
+        Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
+        rules.Machine is TMachine
             ? Observed("a query", isWrite: false, key: null, calls.AskAsync(
                 machine => question((TMachine)((MachineAdapter<TCommand, TResult>)machine).Machine),
                 consistency == Consistency.Local, ct), ct)

@@ -36,6 +36,12 @@ internal class StateMachineClient<TCommand, TResult>(
         TCommand question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
         Observed(question, isWrite: false, key: null, AskAsync(question, consistency, ct), ct);
 
+    public virtual Task<TAnswer> QueryAsync<TMachine, TAnswer>(
+        Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
+        where TMachine : StateMachine<TCommand, TResult> => throw new NotSupportedException(
+            $"A query that is passed as a delegate needs a replica in this process, and this app has no replica of '{Name}'. "
+            + "Override Query in the state machine, and send the query as a command.");
+
     public async IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
         string topic,
         bool isPrefix = false,

@@ -1,6 +1,5 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
-using Paxos.Protocol;
 
 namespace Paxos.Actors.Members;
 
@@ -10,7 +9,8 @@ namespace Paxos.Actors.Members;
 /// </summary>
 /// <remarks>
 /// All methods throw <see cref="MembershipRefusedException"/> if the change was refused, <see cref="NotAppliedException"/> if there is no
-/// leader or this node is not a member, and <see cref="OutcomeUnknownException"/> if the change may be made, now or later.
+/// leader or this node is not a member, and <see cref="OutcomeUnknownException"/> if the change may be made, now or later. A malformed
+/// id of a node causes an <see cref="ArgumentException"/>.
 /// </remarks>
 public interface IMembers
 {
@@ -28,23 +28,23 @@ public interface IMembers
     /// <remarks>If this node has not heard the new node yet, the call waits for it for up to 3 s.</remarks>
     /// <param name="address">The remoting address that the node gives itself, as HOST:PORT. Null: the address is not checked.</param>
     /// <exception cref="ArgumentException">The address is malformed.</exception>
-    Task<ConfigurationStatus> AddAsync(NodeId node, string? address = null, CancellationToken ct = default);
+    Task<ConfigurationStatus> AddAsync(string node, string? address = null, CancellationToken ct = default);
 
     /// <summary>Removes a voter or a learner, whether it is up or down. It may be the leader or this node.</summary>
-    Task<ConfigurationStatus> RemoveAsync(NodeId node, CancellationToken ct = default);
+    Task<ConfigurationStatus> RemoveAsync(string node, CancellationToken ct = default);
 
     /// <summary>Makes a learner a voter if it has caught up. The leader does this by itself for added nodes.</summary>
-    Task<ConfigurationStatus> PromoteAsync(NodeId node, CancellationToken ct = default);
+    Task<ConfigurationStatus> PromoteAsync(string node, CancellationToken ct = default);
 
     /// <summary>
     /// Replaces a member that has lost its data directory. Start the new node with the same name, an empty directory and <c>paxos.join</c>.
     /// It gets the vote of the old node when it has caught up. The old node must never run again.
     /// </summary>
     /// <inheritdoc cref="AddAsync"/>
-    Task<ConfigurationStatus> ReplaceAsync(NodeId node, string? address = null, CancellationToken ct = default);
+    Task<ConfigurationStatus> ReplaceAsync(string node, string? address = null, CancellationToken ct = default);
 
     /// <summary>Transfers the leadership to another voter, and completes when this node sees that voter lead.</summary>
-    Task TransferLeadershipAsync(NodeId node, CancellationToken ct = default);
+    Task TransferLeadershipAsync(string node, CancellationToken ct = default);
 
     /// <summary>
     /// Pauses self-healing in the whole cluster, until <see cref="ResumeHealingAsync"/> is called. When the call completes, self-healing

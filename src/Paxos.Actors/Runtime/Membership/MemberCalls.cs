@@ -31,19 +31,23 @@ internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosS
         return await done.Task.ConfigureAwait(false);
     }
 
-    public Task<ConfigurationStatus> AddAsync(NodeId node, string? address = null, CancellationToken ct = default) =>
-        ChangeAsync(new MemberChange.Add(Checked(node), Checked(address)), ct);
+    public Task<ConfigurationStatus> AddAsync(string node, string? address = null, CancellationToken ct = default) =>
+        ChangeAsync(new MemberChange.Add(IdOf(node), Checked(address)), ct);
 
-    public Task<ConfigurationStatus> RemoveAsync(NodeId node, CancellationToken ct = default) =>
-        ChangeAsync(new MemberChange.Remove(Checked(node)), ct);
+    public Task<ConfigurationStatus> RemoveAsync(string node, CancellationToken ct = default) =>
+        ChangeAsync(new MemberChange.Remove(IdOf(node)), ct);
 
-    public Task<ConfigurationStatus> PromoteAsync(NodeId node, CancellationToken ct = default) =>
-        ChangeAsync(new MemberChange.Promote(Checked(node)), ct);
+    public Task<ConfigurationStatus> PromoteAsync(string node, CancellationToken ct = default) =>
+        ChangeAsync(new MemberChange.Promote(IdOf(node)), ct);
 
-    public Task<ConfigurationStatus> ReplaceAsync(NodeId node, string? address = null, CancellationToken ct = default) =>
-        ChangeAsync(new MemberChange.Replace(Checked(node), Checked(address)), ct);
+    public Task<ConfigurationStatus> ReplaceAsync(string node, string? address = null, CancellationToken ct = default) =>
+        ChangeAsync(new MemberChange.Replace(IdOf(node), Checked(address)), ct);
 
-    public Task TransferLeadershipAsync(NodeId node, CancellationToken ct = default) => CallAsync(done => new TransferCall(Checked(node), done), ct);
+    public Task TransferLeadershipAsync(string node, CancellationToken ct = default)
+    {
+        var id = IdOf(node);
+        return CallAsync(done => new TransferCall(id, done), ct);
+    }
 
     public Task PauseHealingAsync(CancellationToken ct = default) => CallAsync(done => new PauseCall(IsPaused: true, done), ct);
 
@@ -73,7 +77,9 @@ internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosS
         await done.ConfigureAwait(false);
     }
 
-    private static NodeId Checked(NodeId node) => node == default ? throw new ArgumentException("The node's id is missing.", nameof(node)) : node;
+    private static NodeId IdOf(string node) => NodeId.IsValid(node)
+        ? new NodeId(node)
+        : throw new ArgumentException($"'{node}' is not a node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .", nameof(node));
 
     private string? Checked(string? address) => address is null || AkkaTransport.AddressIn(system, address) is not null
         ? address

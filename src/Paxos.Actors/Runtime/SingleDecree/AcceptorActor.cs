@@ -75,7 +75,7 @@ internal sealed class AcceptorActor : JournaledActor
                 if (known.TryAnswer(request.Name) is { } answer)
                     group.Send(request.From, request.Name, answer);
                 break;
-            case Delivery { Message: InstanceMessage } request:
+            case Delivery { Message: DecisionMessage } request:
                 instances.On(request.From, request.Name, request.Message, effects);
                 break;
             case Relayed { Told: RowsMarked stored }:

@@ -156,7 +156,7 @@ internal sealed class DecisionRouter(
     // A chosen value or a retired range is no vote, so it is a valid answer in every epoch.
     private bool TryAnswer(Delivery request)
     {
-        if (request.Message is not InstanceMessage || !gate.IsStoreChecked || known.TryAnswer(request.Name) is not { } answer)
+        if (request.Message is not DecisionMessage || !gate.IsStoreChecked || known.TryAnswer(request.Name) is not { } answer)
             return false;
         group.Send(request.From, request.Name, answer);
         return true;

@@ -106,7 +106,7 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
 
     /// <summary>Returns the <see cref="Lookup.Answer"/>.</summary>
     /// <inheritdoc cref="TryFind"/>
-    public InstanceMessage? TryAnswer(string name)
+    public DecisionMessage? TryAnswer(string name)
     {
         try
         {

@@ -1,7 +1,7 @@
 namespace Paxos.Protocol.Log;
 
 /// <summary>The limits and timeouts of a node's client.</summary>
-public sealed record LogClientOptions
+internal sealed record LogClientOptions
 {
     public static readonly LogClientOptions Default = new();
 

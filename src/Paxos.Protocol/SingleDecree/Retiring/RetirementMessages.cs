@@ -1,7 +1,7 @@
 namespace Paxos.Protocol.SingleDecree;
 
 /// <summary>Answers every request for a name in this range. It is no vote, so one such answer ends a call, in any epoch.</summary>
-internal sealed record Retired(RetiredRange Range) : InstanceMessage
+internal sealed record Retired(RetiredRange Range) : DecisionMessage
 {
     public override string ToString() => $"Retired({Range})";
 }

@@ -51,7 +51,7 @@ internal readonly record struct Lookup(Value? Chosen, bool IsDamaged = false, Re
     public static readonly Lookup Damaged = new(null, IsDamaged: true);
 
     /// <summary>The message that answers every request for the name. Null: the name needs a vote, or damage hides its value.</summary>
-    public InstanceMessage? Answer => Retired is { } range ? new Retired(range) : Chosen is { } value ? new Chosen(value) : null;
+    public DecisionMessage? Answer => Retired is { } range ? new Retired(range) : Chosen is { } value ? new Chosen(value) : null;
 }
 
 /// <summary>

@@ -215,6 +215,8 @@ internal sealed class VirtualNetwork(VirtualRun run, string directoryName)
     {
         public void Start(NodeId self, IActorRef endpoint) => system.Endpoint = endpoint;
 
+        public string? ProblemAt(string address) => null;
+
         public void Reach(NodeId node, string address, bool isItsWord)
         {
             // This transport finds nodes by their names.

@@ -15,7 +15,7 @@ internal sealed class MemberChanges(World world, Site site)
         var settings = Site.MembersSetting(site.Members.Select(member => member.Name)) + Joins;
         var added = site.AddNode(settings);
         await site.ClaimAsync([added], () => site.StartAsync(added));
-        await UntilVoterAsync(added, members => members.AddAsync(new NodeId(added.Name)));
+        await UntilVoterAsync(added, members => members.AddAsync(added.Name));
         world.Count(Rare.Added);
     }
 
@@ -31,7 +31,7 @@ internal sealed class MemberChanges(World world, Site site)
             node.Settings = Site.MembersSetting(site.Members.Where(member => member != node).Select(member => member.Name)) + Joins;
             await site.StartAsync(node);
         });
-        await UntilVoterAsync(node, members => members.ReplaceAsync(new NodeId(node.Name)));
+        await UntilVoterAsync(node, members => members.ReplaceAsync(node.Name));
         world.Count(Rare.Replaced);
     }
 
@@ -39,13 +39,14 @@ internal sealed class MemberChanges(World world, Site site)
     {
         var id = new NodeId(node.Name);
         await site.ClaimAsync([node], () => Task.FromResult(node.IsMember = false));
-        await UntilSettledAsync($"removes {id}", group => group.Voters.All(voter => voter.Id != id), members => members.RemoveAsync(id));
+        await UntilSettledAsync(
+            $"removes {id}", group => group.Voters.All(voter => voter.Id != id), members => members.RemoveAsync($"{id}"));
         await site.ClaimAsync([node], () => site.Cluster.StopAsync(node.Machine));
         world.Count(Rare.Removed);
     }
 
     public Task TransferAsync() => world.DisturbAsync(async () =>
-        world.Count(Rare.Transferred, await TryAsync(members => members.TransferLeadershipAsync(new NodeId(world.Random.Pick(site.Members).Name)))));
+        world.Count(Rare.Transferred, await TryAsync(members => members.TransferLeadershipAsync(world.Random.Pick(site.Members).Name))));
 
     private async Task UntilVoterAsync(Server node, Func<IMembers, Task> change)
     {

@@ -87,7 +87,7 @@ internal sealed class SimulatedDecisionCalls(SimulatedRole proposers, LogSimulat
         call.End(new Answer.Failed(outcome));
     }
 
-    private void Send(NodeId to, string name, InstanceMessage message) => world.Send(proposers, to, new OfInstance(name, message));
+    private void Send(NodeId to, string name, DecisionMessage message) => world.Send(proposers, to, new OfInstance(name, message));
 
     private sealed class Call(string name, Value? wish, int process, uint turn, Action<Answer> ended)
     {

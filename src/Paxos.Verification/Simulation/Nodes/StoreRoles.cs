@@ -19,7 +19,7 @@ internal sealed class OfOpenInstances(OpenInstances instances, Marks marks) : IR
         {
             marks.Hit(effect is Effect.Send { Message: Chosen } && !instances.IsOpen(name), StoreMarks.Answered);
             if (effect is Effect.Send send)
-                effects.Send(send.To, new OfInstance(name, (InstanceMessage)send.Message));
+                effects.Send(send.To, new OfInstance(name, (DecisionMessage)send.Message));
             else
                 effects.Persist(((Effect.Persist)effect).Event);
         }

@@ -93,7 +93,7 @@ internal sealed class OldDecisions(LogSimulation world)
     }
 
     // Returns the answers.
-    private List<Message> Send(NodeId from, string name, InstanceMessage message, List<Member> receivers)
+    private List<Message> Send(NodeId from, string name, DecisionMessage message, List<Member> receivers)
     {
         world.Decisions.Sent(from, new OfInstance(name, message));
         return [.. receivers.SelectMany(to => Act(to.Id, name, (acceptor, effects) => acceptor.On(from, message, effects)))];
@@ -109,7 +109,7 @@ internal sealed class OldDecisions(LogSimulation world)
             world.Decisions.Durable(node, name, written.Event);
         }
         var answers = effects.OfType<Effect.Send>().Select(send => send.Message).ToList();
-        answers.ForEach(answer => world.Decisions.Sent(node, new OfInstance(name, (InstanceMessage)answer)));
+        answers.ForEach(answer => world.Decisions.Sent(node, new OfInstance(name, (DecisionMessage)answer)));
         return answers;
     }
 

@@ -150,7 +150,7 @@ internal sealed class Attempts(SimulatedRole role, Configuration first, LogSimul
                     owner.World.Decisions.Issued(owner.Role.Node.Id, Name, ballot);
             }
             owner.World.Marks.Hit(message is Accept { Value: var value } && value != wish, DecisionMarks.Adopted);
-            owner.World.Send(owner.Role, to, new OfInstance(Name, (InstanceMessage)message));
+            owner.World.Send(owner.Role, to, new OfInstance(Name, (DecisionMessage)message));
         }
 
         public void StartTimer(Timer timer, TimeSpan min, TimeSpan max)

@@ -128,7 +128,7 @@ public sealed class BackupSpec : IDisposable
         {
             try
             {
-                await cluster["a"].Members.AddAsync(new NodeId(node));
+                await cluster["a"].Members.AddAsync(node);
             }
             catch (MembershipRefusedException)
             {

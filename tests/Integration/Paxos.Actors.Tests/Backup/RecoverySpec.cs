@@ -237,7 +237,7 @@ public sealed class RecoverySpec
         {
             try
             {
-                await cluster[first].Members.AddAsync(new NodeId(node));
+                await cluster[first].Members.AddAsync(node);
             }
             catch (MembershipRefusedException)
             {

@@ -1,5 +1,4 @@
 using Paxos.Actors.Monitoring;
-using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 
@@ -23,7 +22,7 @@ public sealed class RestoredClusterSpec : IDisposable
         await Eventually.HoldsAsync(() => cluster.Others("a").All(node => cluster[node].Status.State == NodeState.Refused), () => cluster["b"].Status.ToString());
         Assert.Contains("paxos restore", cluster["b"].Status.Reason, StringComparison.Ordinal);
         await cluster["a"].Register<string>("color").WriteAsync("green");
-        await Assert.ThrowsAsync<Exceptions.MembershipRefusedException>(() => cluster["a"].Members.AddAsync(new NodeId("b")));
+        await Assert.ThrowsAsync<Exceptions.MembershipRefusedException>(() => cluster["a"].Members.AddAsync("b"));
     });
 
     [Theory]
@@ -78,7 +77,7 @@ public sealed class RestoredClusterSpec : IDisposable
         cluster.Start("b", "paxos.leases = on");
         cluster.Start("c");
         await cluster.ReadyAsync();
-        await cluster["a"].Members.TransferLeadershipAsync(new NodeId("b"));
+        await cluster["a"].Members.TransferLeadershipAsync("b");
         var slow = cluster.Network.Hold<ReadConfirmed>(to: "a");
         var backup = BackUpAsync(cluster["a"]);
         await slow.FiredAsync();

@@ -135,7 +135,7 @@ public sealed class SickMemberSpec
     public Task The_first_calls_of_a_client_survive_a_contact_that_restores(string group) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(FixedLeaders, setup: Setup);
-        await cluster["b"].Members.TransferLeadershipAsync(new NodeId("b"));
+        await cluster["b"].Members.TransferLeadershipAsync("b");
         await cluster.RestartAsync("a", more: VirtualExecutor.SlowRestore(group, seconds: 60));
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
         var client = cluster.StartApp(more: "paxos.client.contacts = [\"a:1\"]");

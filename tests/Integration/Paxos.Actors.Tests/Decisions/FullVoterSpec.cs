@@ -45,12 +45,12 @@ public sealed class FullVoterSpec
     {
         await using var cluster = await Simulated.StartAsync();
         await cluster.SetFreeSpaceAsync("c", mebibytes: 1000);
-        var refused = await Assert.ThrowsAsync<MembershipRefusedException>(() => cluster["a"].Members.RemoveAsync(new("b")));
+        var refused = await Assert.ThrowsAsync<MembershipRefusedException>(() => cluster["a"].Members.RemoveAsync("b"));
         Assert.Contains("these disks are full: c", refused.Message, StringComparison.Ordinal);
 
         cluster.Join("d");
         await cluster.SetFreeSpaceAsync("d", mebibytes: 1000);
-        await cluster["a"].Members.AddAsync(new("d"));
+        await cluster["a"].Members.AddAsync("d");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
         Assert.Equal("abc/d", HealingCluster.MembersIn(cluster["a"].Status));
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));

@@ -152,7 +152,7 @@ public sealed class HandOverSpec
         cluster.Join("d");
         var lost = cluster.Network.Lose<Rows>(to: "d");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
-        await cluster["a"].Members.AddAsync(new NodeId("d"), "d:1");
+        await cluster["a"].Members.AddAsync("d", "d:1");
         await lost.FiredAsync(12);
         Assert.Equal(3, cluster["a"].Status.Groups[0].Voters.Count);
 
@@ -178,7 +178,7 @@ public sealed class HandOverSpec
     {
         await using var cluster = await Simulated.StartAsync("paxos.decisions { retry-base = 1m, retry-max = 1m }");
         var pages = cluster.Network.Hold<Copies>();
-        var removal = cluster["a"].Members.RemoveAsync(new NodeId("c"));
+        var removal = cluster["a"].Members.RemoveAsync("c");
         await pages.FiredAsync(4);
         var decided = cluster["a"].DecideAsync("color", "blue");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(0.5));

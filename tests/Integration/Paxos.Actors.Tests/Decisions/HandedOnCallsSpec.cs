@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Wire;
-using Paxos.Protocol;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Network;
@@ -13,8 +12,6 @@ namespace Paxos.Actors.Tests;
 [Trait("Tier", "ci")]
 public sealed class HandedOnCallsSpec
 {
-    private static readonly NodeId D = new("d");
-
     [Fact]
     [Trait("Protocol", "paxos")]
     public Task A_joining_node_does_not_say_not_applied_of_a_value_that_another_node_gets_chosen() => VirtualTime.RunAsync(async () =>
@@ -68,7 +65,7 @@ public sealed class HandedOnCallsSpec
     {
         try
         {
-            await cluster["a"].Members.AddAsync(D);
+            await cluster["a"].Members.AddAsync("d");
             return true;
         }
         catch (MembershipRefusedException)

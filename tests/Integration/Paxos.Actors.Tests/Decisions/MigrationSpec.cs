@@ -134,7 +134,7 @@ public sealed class MigrationSpec
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
         await cluster["a"].RetireDecisionsAsync("order/", below: names[4], force: true);
         cluster.Join("d");
-        await cluster["a"].Members.AddAsync(new("d"));
+        await cluster["a"].Members.AddAsync("d");
         await cluster.UntilAsync(() => cluster["a"].Status is { HasSettled: true, Groups: [{ Voters.Count: 4 }] }, "d votes");
 
         await cluster.Start("c").ReadyAsync();

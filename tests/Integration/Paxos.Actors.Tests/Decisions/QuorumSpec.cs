@@ -120,7 +120,7 @@ public sealed class QuorumSpec
         cluster.Start("c");
         await cluster.ReadyAsync();
         // The votes of a leader do not cross the network.
-        await cluster["a"].Members.TransferLeadershipAsync(new NodeId("a"));
+        await cluster["a"].Members.TransferLeadershipAsync("a");
         for (var i = 0; i < 5; i++)
             await cluster["a"].Register<int>($"key/{i}").WriteAsync(i);
         await votes.FiredAsync(5);

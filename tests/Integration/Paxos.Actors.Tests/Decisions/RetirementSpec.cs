@@ -138,7 +138,7 @@ public sealed class RetirementSpec
     {
         await using var cluster = await StartAsync();
         var pages = cluster.Network.Lose<Copies>();
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster["a"].Members.RemoveAsync(new("c")));
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster["a"].Members.RemoveAsync("c"));
         await pages.FiredAsync(2);
         var answers = cluster.Network.Watch(envelope => envelope.Message is RangeStored { VotingEpoch: 0 });
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster["a"].RetireDecisionsAsync(Prefix, Bound));
@@ -168,7 +168,7 @@ public sealed class RetirementSpec
         var needless = cluster.Network.Watch(envelope => envelope.Message is Rows page && page.Items.Any(row => row.Name == Names[0]));
         cluster.Join("d");
         await cluster.Network.Watch<Heartbeat>(from: "d").FiredAsync(9);
-        await cluster["a"].Members.AddAsync(new("d"));
+        await cluster["a"].Members.AddAsync("d");
         await cluster.HasAsync("abcd/");
         await cluster.ReadyAsync();
         await SweptAsync(cluster, rows: 20);

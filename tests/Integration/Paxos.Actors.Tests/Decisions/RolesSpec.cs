@@ -30,7 +30,7 @@ public sealed class RolesSpec
     public Task The_voters_propose_when_the_only_proposer_is_removed() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Mixed, nodes: 4);
-        await cluster["b"].Members.RemoveAsync(new("a"));
+        await cluster["b"].Members.RemoveAsync("a");
         await cluster.CrashAsync("a");
         await cluster.AllAppliedAsync(except: "a");
         foreach (var node in cluster.Up)
@@ -135,7 +135,7 @@ public sealed class RolesSpec
     {
         await using var cluster = await Simulated.StartAsync("paxos.members.b.roles = [learner]");
         Assert.Equal(2, cluster["a"].Status.Groups[0].Voters.Count);
-        await cluster["a"].Members.PromoteAsync(new NodeId("b"));
+        await cluster["a"].Members.PromoteAsync("b");
         await cluster["a"].Register<string>("lamp").WriteAsync("on");
 
         // Without c, there is no leader until b votes.

@@ -168,7 +168,7 @@ public sealed class StoreFaultSpec
         await cluster.UntilAsync(() => HasStoreFailed(cluster[follower].Status), "the store has failed");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
 
-        var refused = await Assert.ThrowsAsync<MembershipRefusedException>(() => cluster[caller].Members.RemoveAsync(new(leaving)));
+        var refused = await Assert.ThrowsAsync<MembershipRefusedException>(() => cluster[caller].Members.RemoveAsync(leaving));
         Assert.Contains($"needs the decisions of node {follower}", refused.Message, StringComparison.Ordinal);
         Assert.Equal("round", await cluster[caller].DecideAsync("shape", "round"));
     });
@@ -191,7 +191,7 @@ public sealed class StoreFaultSpec
         disk.Space = new(500 << 10, TotalBytes: 1L << 40);
         lost.Stop();
         if (late == "d")
-            await cluster["a"].Members.AddAsync(new("d"), "d:1");
+            await cluster["a"].Members.AddAsync("d", "d:1");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
         // Even a few rows at each start would fill the disk of a node that restarts again and again.
         Assert.Equal(0UL, cluster[late].DecisionBoard.Known!.Marked);
@@ -214,7 +214,7 @@ public sealed class StoreFaultSpec
         foreach (var node in cluster.Names)
             await cluster.SetFreeSpaceAsync(node, mebibytes: 100);
         ignorant.Stop();
-        await cluster["a"].Members.RemoveAsync(new("c"));
+        await cluster["a"].Members.RemoveAsync("c");
         await cluster.StoresHaveAsync(3, "b");
     });
 
@@ -241,7 +241,7 @@ public sealed class StoreFaultSpec
         await cluster["c"].BackupAsync(Stream.Null);
 
         rows.Stop();
-        await cluster["a"].Members.RemoveAsync(new("c"));
+        await cluster["a"].Members.RemoveAsync("c");
         await cluster.SetFreeSpaceAsync("a", mebibytes: 10_000);
         Assert.Equal("red", await cluster["a"].DecideAsync("color", "red"));
     });

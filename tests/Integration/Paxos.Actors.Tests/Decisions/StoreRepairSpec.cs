@@ -86,7 +86,7 @@ public sealed class StoreRepairSpec
         cluster.Wipe("c");
         cluster.Start("c", Simulated.Joins);
         await cluster.UntilAsync(
-            async () => await Record.ExceptionAsync(() => cluster["a"].Members.ReplaceAsync(new("c"))) is null, "c is replaced");
+            async () => await Record.ExceptionAsync(() => cluster["a"].Members.ReplaceAsync("c")) is null, "c is replaced");
 
         await cluster.StoresHaveAsync(20, "c");
         Assert.True(cluster.CountLines("a", "is repaired") + cluster.CountLines("b", "is repaired") > 0);
@@ -110,7 +110,7 @@ public sealed class StoreRepairSpec
         await cluster.NoticedAsync("a", "'color'");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
 
-        var refused = await Assert.ThrowsAsync<MembershipRefusedException>(() => cluster["b"].Members.RemoveAsync(new("c")));
+        var refused = await Assert.ThrowsAsync<MembershipRefusedException>(() => cluster["b"].Members.RemoveAsync("c"));
         Assert.Contains("the decision 'color'", refused.Message, StringComparison.Ordinal);
         Assert.Contains("paxos recover --partial", refused.Message, StringComparison.Ordinal);
         var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].ReadDecisionAsync("color"));

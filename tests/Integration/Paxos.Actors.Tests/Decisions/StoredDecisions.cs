@@ -34,7 +34,7 @@ internal static class StoredDecisions
 
     /// <summary>The node hears nothing about any decision.</summary>
     public static Fault KeepIgnorant(this SimulatedCluster cluster, string node) =>
-        cluster.Network.Lose(envelope => envelope.To.Id == new NodeId(node) && envelope.Message is InstanceMessage or Rows);
+        cluster.Network.Lose(envelope => envelope.To.Id == new NodeId(node) && envelope.Message is DecisionMessage or Rows);
 
     public static async Task SetFreeSpaceAsync(this SimulatedCluster cluster, string node, long mebibytes)
     {

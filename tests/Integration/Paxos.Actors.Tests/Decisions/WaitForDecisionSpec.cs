@@ -141,7 +141,7 @@ public sealed class WaitForDecisionSpec
         List<Task<string>> waits = [.. Enumerable.Range(0, 10_000).Select(number => waiter.WaitForDecisionAsync($"order/{number}"))];
         await VirtualTime.DelayAsync(2 * AWhile);
         var before = reads.Fired;
-        var traffic = cluster.Network.Watch(envelope => envelope.Message is InstanceMessage or ListNames);
+        var traffic = cluster.Network.Watch(envelope => envelope.Message is DecisionMessage or ListNames);
         await VirtualTime.DelayAsync(2 * AWhile);
         Assert.Equal((10_000, 10_000), (before, reads.Fired));
         Assert.InRange(traffic.Fired, 1, 33);

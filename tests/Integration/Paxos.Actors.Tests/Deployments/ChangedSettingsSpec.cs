@@ -67,7 +67,7 @@ public sealed class ChangedSettingsSpec
         await cluster.RollAsync(app, ShortSessions);
 
         cluster.Join("d", ShortSessions);
-        await Eventually.SucceedsAsync(async () => await cluster["a"].Members.AddAsync(new NodeId("d")));
+        await Eventually.SucceedsAsync(async () => await cluster["a"].Members.AddAsync("d"));
         await cluster.RestartAsync("d", more: Simulated.Joins + ShortSessions);
 
         foreach (var node in cluster.Names)

@@ -73,7 +73,7 @@ public sealed class MachineVersionsSpec
         await cluster.CrashAsync("c");
         await NoticeAsync("because node c is not heard.");
 
-        await cluster["a"].Members.RemoveAsync(new NodeId("c"));
+        await cluster["a"].Members.RemoveAsync("c");
         await cluster.UntilAsync(() => cluster.ShopStatus("a").Version == 2, "version 2 is in force");
         Assert.Empty(cluster["a"].Status.Notices);
 

@@ -20,7 +20,7 @@ public sealed class PendingGroupSpec
         await using var cluster = await Simulated.StartAsync(settings, nodes: changesMembers ? 4 : 3);
         if (changesMembers)
         {
-            await cluster["a"].Members.RemoveAsync(new NodeId("d"));
+            await cluster["a"].Members.RemoveAsync("d");
             await cluster.StopAsync("d");
             await VirtualTime.DelayAsync(TimeSpan.FromSeconds(3));
         }

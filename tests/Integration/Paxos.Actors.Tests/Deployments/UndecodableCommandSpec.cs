@@ -88,7 +88,7 @@ public sealed class UndecodableCommandSpec
         await cluster.UntilAsync(() => cluster.Names.All(node => cluster.Lines(node, covered).Count > 0), "the logs are compacted");
         await cluster.RollAsync(New);
         await cluster.RestartAsync("c", withJournal: false);
-        await Eventually.SucceedsAsync(async () => await cluster["a"].Members.ReplaceAsync(new NodeId("c")));
+        await Eventually.SucceedsAsync(async () => await cluster["a"].Members.ReplaceAsync("c"));
         foreach (var node in cluster.Names)
             Assert.Equal("tea, pot", await cluster.ItemsAsync(node));
 

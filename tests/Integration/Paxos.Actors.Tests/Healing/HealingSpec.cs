@@ -169,7 +169,7 @@ public sealed class HealingSpec
         cluster.Join("d", "paxos.auto-join = off");
         cluster.Join("e");
         await cluster.HasAsync("abc/e");
-        await cluster["a"].Members.RemoveAsync(new("e"));
+        await cluster["a"].Members.RemoveAsync("e");
         await OutwaitAsync();
         Assert.Equal(("abc/", NodeState.Forming, NodeState.Refused), (MembersIn(cluster["a"].Status), cluster["d"].Status.State, cluster["e"].Status.State));
     });
@@ -191,7 +191,7 @@ public sealed class HealingSpec
         await cluster.WipeAsync("a");
         await OutwaitAsync();
         Assert.Contains("paxos members replace a", cluster["a"].Status.Missing);
-        await cluster["b"].Members.ReplaceAsync(new("a"));
+        await cluster["b"].Members.ReplaceAsync("a");
         await cluster.HasAsync("abc/");
     });
 

@@ -38,7 +38,7 @@ public sealed class RejoinSpec
         await UnmountAsync(cluster);
         await cluster.ReadyAsync(except: "c");
         await cluster.LeaderAsync(except: "c");
-        await cluster["a"].Members.RemoveAsync(new("c"));
+        await cluster["a"].Members.RemoveAsync("c");
         await ReplaceAndMountAsync(cluster);
         await StaysOutAsync(cluster);
     });

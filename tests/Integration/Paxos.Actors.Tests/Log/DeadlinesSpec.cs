@@ -1,6 +1,5 @@
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
-using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 
@@ -88,7 +87,7 @@ public sealed class DeadlinesSpec
             Assert.True(handovers * term <= lifetime + (2 * term), "the key has outlived the terms of its leaders");
             await VirtualTime.DelayAsync(term);
             var next = cluster.Others(await cluster.LeaderAsync())[0];
-            await cluster[next].Members.TransferLeadershipAsync(new NodeId(next));
+            await cluster[next].Members.TransferLeadershipAsync(next);
         }
         Assert.True(handovers > 2 && VirtualTime.Elapsed - began >= lifetime, $"{handovers} handovers");
     });

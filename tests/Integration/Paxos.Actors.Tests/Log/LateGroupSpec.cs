@@ -27,7 +27,7 @@ public sealed class LateGroupSpec
             await cluster.CrashAsync(node);
             cluster.Wipe(node);
             cluster.Start(node, Simulated.Joins);
-            await ChangeAsync(cluster, () => cluster["a"].Members.ReplaceAsync(new NodeId(node)));
+            await ChangeAsync(cluster, () => cluster["a"].Members.ReplaceAsync(node));
         }
         // With the old rules, the group cannot begin. It must recover when the nodes get the new ones.
         if (rules == 4)
@@ -45,7 +45,7 @@ public sealed class LateGroupSpec
             cluster.Start(node, OneVoter);
         await cluster["a"].ReadyAsync();
         foreach (var node in (string[])["b", "c"])
-            await ChangeAsync(cluster, () => cluster["a"].Members.PromoteAsync(new NodeId(node)));
+            await ChangeAsync(cluster, () => cluster["a"].Members.PromoteAsync(node));
         await RestartAsync(cluster, Leases, "a");
         await cluster["a"].ReadyAsync();
         Assert.Null(LeasesAt(cluster, "a").Leader);
@@ -67,7 +67,7 @@ public sealed class LateGroupSpec
         await Eventually.SucceedsAsync(() => AcquireAsync("first"));
         // Node b does not know the group, so it does not wait for the group to follow.
         foreach (var node in (string[])["b", "c"])
-            await ChangeAsync(cluster, () => cluster["b"].Members.PromoteAsync(new NodeId(node)), at: "b");
+            await ChangeAsync(cluster, () => cluster["b"].Members.PromoteAsync(node), at: "b");
         await Eventually.HoldsAsync(() => LeasesAt(cluster, "a").Reason is not null, () => "a serves alone");
         await Assert.ThrowsAsync<NotAppliedException>(() => AcquireAsync("second"));
 

@@ -169,7 +169,7 @@ public sealed class ManyGroupsSpec
     {
         await using var cluster = await LedAsync(groups, nodes: 2);
         await WriteAllAsync(cluster, "a");
-        var now = await cluster["a"].Members.RemoveAsync(new NodeId("b"));
+        var now = await cluster["a"].Members.RemoveAsync("b");
         Assert.Equal((2u, 1), (now.Epoch, now.Voters.Count));
         // The call ends only when all groups have changed.
         Assert.All(cluster["a"].Status.Groups, group => Assert.Equal(2u, group.Epoch));
@@ -185,7 +185,7 @@ public sealed class ManyGroupsSpec
         await Eventually.HoldsAsync(
             () => cluster["a"].Status.Peers.Single(peer => peer.Id == new NodeId("d")).HeardAgo > cluster["a"].Settings.SilentAfter, () => "a still hears d");
         await WriteAllAsync(cluster, "a");
-        await cluster["a"].Members.RemoveAsync(new NodeId("c"));
+        await cluster["a"].Members.RemoveAsync("c");
         await WriteAllAsync(cluster, "a");
     });
 
@@ -199,7 +199,7 @@ public sealed class ManyGroupsSpec
         await HandAsync(cluster, "registers-2", "c");
         // In the first group, c does not learn that it is removed.
         var lost = cluster.Network.Lose(envelope => envelope.To.Id == new NodeId("c") && envelope.Group == GroupId.Default && envelope.Message is Chosen);
-        await cluster["a"].Members.RemoveAsync(new NodeId("c"));
+        await cluster["a"].Members.RemoveAsync("c");
         await lost.FiredAsync();
         await WriteAllAsync(cluster, "b");
         await Eventually.HoldsAsync(() => cluster["c"].Status.State == NodeState.Refused, () => cluster["c"].Status.ToString());
@@ -212,9 +212,9 @@ public sealed class ManyGroupsSpec
         await using var cluster = await LedAsync(3);
         var lost = cluster.Network.Lose(envelope => envelope.Group == new GroupId("registers-1"));
         var members = cluster["a"].Members;
-        var failure = await Assert.ThrowsAsync<OutcomeUnknownException>(() => members.RemoveAsync(new NodeId("c")));
+        var failure = await Assert.ThrowsAsync<OutcomeUnknownException>(() => members.RemoveAsync("c"));
         Assert.Contains("1 of 3 groups", failure.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<MembershipRefusedException>(() => members.RemoveAsync(new NodeId("b")));
+        await Assert.ThrowsAsync<MembershipRefusedException>(() => members.RemoveAsync("b"));
         Assert.Equal(NodeState.Running, cluster["c"].Status.State);
 
         // All nodes stop in the middle of the change. The group completes it after the restart.

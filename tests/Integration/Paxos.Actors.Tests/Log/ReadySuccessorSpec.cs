@@ -33,7 +33,7 @@ public sealed class ReadySuccessorSpec
     public Task A_node_that_stops_hands_its_groups_to_a_ready_one(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync($"{protocol}\n{Fixed}");
-        await cluster["b"].Members.TransferLeadershipAsync(new NodeId("b"));
+        await cluster["b"].Members.TransferLeadershipAsync("b");
 
         await cluster.StopAsync("b");
 

@@ -26,7 +26,7 @@ public sealed class MembersSpec
         await Eventually.HoldsAsync(
             () => cluster["d"].Status is { State: NodeState.Forming, Reason: { } reason } && reason.Contains("members add d", StringComparison.Ordinal),
             () => cluster["d"].Status.ToString());
-        await cluster["b"].Members.AddAsync(D, "d:1");
+        await cluster["b"].Members.AddAsync("d", "d:1");
         await VotersAsync(cluster, "a, b, c, d");
         await cluster.ReadyAsync();
         Assert.Equal(19, (await cluster["d"].Register<int>("key/19").ReadAsync())!.Value);
@@ -60,7 +60,7 @@ public sealed class MembersSpec
             cluster.Join("d");
         }
 
-        await ChangeBeforeFirstHeartbeatAsync(cluster, name, at, () => id == C ? members.ReplaceAsync(id) : members.AddAsync(id));
+        await ChangeBeforeFirstHeartbeatAsync(cluster, name, at, () => id == C ? members.ReplaceAsync($"{id}") : members.AddAsync($"{id}"));
 
         await VotersAsync(cluster, id == C ? "a, b, c" : "a, b, c, d");
     });
@@ -74,15 +74,15 @@ public sealed class MembersSpec
         await LeadsAsync(cluster, "a");
         var members = cluster[at].Members;
         cluster.Join("d");
-        await members.AddAsync(D);
+        await members.AddAsync("d");
         await VotersAsync(cluster, "a, b, c, d");
-        await RefusedAsync(() => members.ReplaceAsync(D), "there is nothing to replace");
+        await RefusedAsync(() => members.ReplaceAsync("d"), "there is nothing to replace");
 
         await cluster.CrashAsync("d");
         cluster.Wipe("d");
         cluster.Start("d", Simulated.Joins);
 
-        await ChangeBeforeFirstHeartbeatAsync(cluster, "d", at, () => members.ReplaceAsync(D));
+        await ChangeBeforeFirstHeartbeatAsync(cluster, "d", at, () => members.ReplaceAsync("d"));
 
         await cluster.UntilAsync(
             () => cluster[at].Status.Groups[0].Voters.Any(voter => voter.Incarnation == cluster["d"].Status.Incarnation),
@@ -109,7 +109,7 @@ public sealed class MembersSpec
     {
         await using var cluster = await Simulated.StartAsync();
         cluster.Join("d");
-        await cluster["a"].Members.AddAsync(D);
+        await cluster["a"].Members.AddAsync("d");
         await VotersAsync(cluster, "a, b, c, d");
         await cluster.CrashAsync("d");
         await cluster["a"].Register<string>("color").WriteAsync("blue");
@@ -125,7 +125,7 @@ public sealed class MembersSpec
         await using var cluster = await Simulated.StartAsync();
         await LeadsAsync(cluster, "a");
         var before = cluster["a"].Status.Groups[0].Ballot;
-        var now = await cluster["b"].Members.RemoveAsync(C);
+        var now = await cluster["b"].Members.RemoveAsync("c");
         Assert.Equal((2u, 2), (now.Epoch, now.Voters.Count));
         await Eventually.HoldsAsync(
             () => cluster["a"].Status.Groups[0].Lags.Keys.SequenceEqual([new NodeId("b")]), () => cluster["a"].Status.Groups[0].Lags.Count.ToString());
@@ -148,7 +148,7 @@ public sealed class MembersSpec
     {
         await using var cluster = await Simulated.StartAsync(protocol);
         await LeadsAsync(cluster, "c");
-        Assert.Equal(2, (await cluster["c"].Members.RemoveAsync(C)).Voters.Count);
+        Assert.Equal(2, (await cluster["c"].Members.RemoveAsync("c")).Voters.Count);
         await cluster["a"].Register<string>("color").WriteAsync("blue");
         Assert.Equal("blue", (await cluster["b"].Register<string>("color").ReadAsync())!.Value);
         await Eventually.HoldsAsync(() => cluster["c"].Status.State == NodeState.Refused, () => cluster["c"].Status.ToString());
@@ -165,7 +165,7 @@ public sealed class MembersSpec
         await Eventually.HoldsAsync(
             () => cluster["a"].Status.Groups[0] is { QuorumConnected: false, Leader: null }, () => cluster["a"].Status.ToString());
 
-        var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].Members.ReplaceAsync(C));
+        var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].Members.ReplaceAsync("c"));
 
         Assert.Contains("needs a majority of the voters, and b and c cannot be heard", failed.Message, StringComparison.Ordinal);
         Assert.Contains("If the disks of a majority are lost, the cluster cannot be repaired", failed.Message, StringComparison.Ordinal);
@@ -186,7 +186,7 @@ public sealed class MembersSpec
         await cluster["a"].Register<string>("size").WriteAsync("large");
         Assert.Equal(0, votes.Fired);
 
-        await cluster["b"].Members.ReplaceAsync(C);
+        await cluster["b"].Members.ReplaceAsync("c");
         await VotersAsync(cluster, "a, b, c");
         await cluster.ReadyAsync();
         Assert.Equal("large", (await cluster["c"].Register<string>("size").ReadAsync())!.Value);
@@ -222,7 +222,7 @@ public sealed class MembersSpec
         await Eventually.HoldsAsync(
             () =>
             {
-                change = change is null or { IsFaulted: true } ? cluster["b"].Members.ReplaceAsync(C) : change;
+                change = change is null or { IsFaulted: true } ? cluster["b"].Members.ReplaceAsync("c") : change;
                 return cluster["b"].Status.Groups[0].Epoch == 2;
             },
             () => "c was not replaced");
@@ -258,18 +258,18 @@ public sealed class MembersSpec
             cluster.Join("d");
         var late = cluster.Network.Hold<Heartbeat>(from: name, to: "a", times: 1);
         if (id == D)
-            await BecomesVoterAsync(() => members.AddAsync(D));
+            await BecomesVoterAsync(() => members.AddAsync("d"));
         await cluster.UntilAsync(() => late.Fired == 1, "a heartbeat is held");
         await cluster.CrashAsync(name);
         cluster.Wipe(name);
         cluster.Start(name, Simulated.Joins);
-        await BecomesVoterAsync(() => members.ReplaceAsync(id));
+        await BecomesVoterAsync(() => members.ReplaceAsync($"{id}"));
 
         cluster.Network.Release(late);
         // Long enough for the late heartbeat to arrive, and shorter than the interval between heartbeats.
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(50));
 
-        await RefusedAsync(() => members.ReplaceAsync(id), "has been a member, so it cannot replace one");
+        await RefusedAsync(() => members.ReplaceAsync($"{id}"), "has been a member, so it cannot replace one");
         Assert.True(Votes());
 
         bool Votes() => cluster["a"].Status is { HasSettled: true } status
@@ -291,20 +291,20 @@ public sealed class MembersSpec
     {
         await using var cluster = await Simulated.StartAsync();
         var members = cluster["a"].Members;
-        await RefusedAsync(() => members.AddAsync(D), "has not heard from node d. Start it with an empty data directory");
-        await RefusedAsync(() => members.AddAsync(C), "is a member already");
-        await RefusedAsync(() => members.RemoveAsync(D), "is not a member");
-        await RefusedAsync(() => members.PromoteAsync(C), "votes already");
-        await RefusedAsync(() => members.ReplaceAsync(C), "No other node of the name c");
-        await RefusedAsync(() => members.TransferLeadershipAsync(D), "has no vote");
-        await Assert.ThrowsAsync<ArgumentException>(() => members.AddAsync(D, "nowhere"));
+        await RefusedAsync(() => members.AddAsync("d"), "has not heard from node d. Start it with an empty data directory");
+        await RefusedAsync(() => members.AddAsync("c"), "is a member already");
+        await RefusedAsync(() => members.RemoveAsync("d"), "is not a member");
+        await RefusedAsync(() => members.PromoteAsync("c"), "votes already");
+        await RefusedAsync(() => members.ReplaceAsync("c"), "No other node of the name c");
+        await RefusedAsync(() => members.TransferLeadershipAsync("d"), "has no vote");
+        await Assert.ThrowsAsync<ArgumentException>(() => members.AddAsync("d", "nowhere"));
         cluster.Join("d");
-        await RefusedAsync(() => members.AddAsync(D, "e:5"), "its address is d:1");
+        await RefusedAsync(() => members.AddAsync("d", "e:5"), "its address is d:1");
         await LeadsAsync(cluster, "a");
         await cluster.CrashAsync("c");
         await Eventually.HoldsAsync(
             () => cluster["a"].Status.Peers.Single(peer => peer.Id == C).HeardAgo > cluster["a"].Settings.SilentAfter, () => "a still hears c");
-        await RefusedAsync(() => members.RemoveAsync(new NodeId("b")), "hears no quorum");
+        await RefusedAsync(() => members.RemoveAsync("b"), "hears no quorum");
         Assert.Equal("a, b, c", Voters(cluster, "a"));
         await cluster["b"].Register<string>("color").WriteAsync("blue");
     });
@@ -313,7 +313,7 @@ public sealed class MembersSpec
     public Task The_last_voter_is_not_removed() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1);
-        await RefusedAsync(() => cluster["a"].Members.RemoveAsync(new NodeId("a")), "the last voter");
+        await RefusedAsync(() => cluster["a"].Members.RemoveAsync("a"), "the last voter");
     });
 
     [Fact]
@@ -324,9 +324,9 @@ public sealed class MembersSpec
         await LeadsAsync(cluster, "a");
         var proposed = cluster.Network.Watch(envelope => envelope.Message is Accept { Entry.Kind: EntryKind.Configuration });
         var held = cluster.Network.Hold<Accepted>(to: "a");
-        var first = cluster["b"].Members.RemoveAsync(C);
+        var first = cluster["b"].Members.RemoveAsync("c");
         await proposed.FiredAsync();
-        await RefusedAsync(() => cluster["a"].Members.RemoveAsync(new NodeId("b")), "under way");
+        await RefusedAsync(() => cluster["a"].Members.RemoveAsync("b"), "under way");
         held.Stop();
         cluster.Network.Release(held);
         Assert.Equal(2, (await first).Voters.Count);
@@ -339,7 +339,7 @@ public sealed class MembersSpec
         await using var cluster = await Simulated.StartAsync();
         await LeadsAsync(cluster, "a");
         var lost = cluster.Network.Lose<Reconfigure>(from: "b", times: 1);
-        Assert.Equal(2u, (await cluster["b"].Members.RemoveAsync(C)).Epoch);
+        Assert.Equal(2u, (await cluster["b"].Members.RemoveAsync("c")).Epoch);
         Assert.Equal(1, lost.Fired);
         await cluster["b"].Register<string>("color").WriteAsync("blue");
         Assert.Equal(2u, cluster["b"].Status.Groups[0].Epoch);
@@ -365,7 +365,7 @@ public sealed class MembersSpec
         {
             try
             {
-                await cluster["a"].Members.TransferLeadershipAsync(new NodeId(node));
+                await cluster["a"].Members.TransferLeadershipAsync(node);
             }
             catch (MembershipRefusedException)
             {

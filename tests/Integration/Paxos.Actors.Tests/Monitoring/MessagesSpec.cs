@@ -27,7 +27,7 @@ public sealed class MessagesSpec
     {
         await using var cluster = await Simulated.StartAsync();
 
-        await cluster["a"].Members.RemoveAsync(new NodeId("c"));
+        await cluster["a"].Members.RemoveAsync("c");
 
         await cluster.UntilAsync(() => HasLogged("If it was removed, stop its process."), "a warns of c");
         Assert.False(HasLogged("members add"));

@@ -124,7 +124,7 @@ public sealed class NoticeConditionsSpec
         cluster.DiskOf("a").FailSyncs(file: DataDirectory.AddressesName);
         cluster.Join("d");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
-        await cluster["b"].Members.AddAsync(new("d"));
+        await cluster["b"].Members.AddAsync("d");
     }
 
     private static async Task StopLearnerRepeatedlyAsync(SimulatedCluster cluster)

@@ -26,7 +26,7 @@ public sealed class StatusSpec
         Assert.Contains("d: 0]", $"{leader.Status}");
         Assert.Contains("\"d\":0", JsonSerializer.Serialize(leader.Status.Groups[0]));
 
-        Assert.Contains("Voters = [MemberStatus { Id = a,", $"{await leader.Members.RemoveAsync(new NodeId("d"))}");
+        Assert.Contains("Voters = [MemberStatus { Id = a,", $"{await leader.Members.RemoveAsync("d")}");
         await cluster.UntilAsync(() => learner.Status.State == NodeState.Refused, "d knows that it was removed");
         AssertReadable(learner.Status, NodeState.Refused);
         await cluster.StopAsync($"{leader.Status.Node}");

@@ -122,7 +122,7 @@ public sealed class RegisterHardCasesSpec
         var voter = cluster.Others(leader)[0];
         // The voter cannot stand, because it cannot write its round. The leader has nothing to do and goes on.
         var failing = await FailingWrites.BeginAsync(cluster, voter, "rounds-reserved");
-        await Assert.ThrowsAnyAsync<PaxosException>(() => cluster[leader].Members.TransferLeadershipAsync(new NodeId(voter)));
+        await Assert.ThrowsAnyAsync<PaxosException>(() => cluster[leader].Members.TransferLeadershipAsync(voter));
         Assert.Contains("could not be written", cluster[voter].Status.Groups[0].Reason, StringComparison.Ordinal);
         await failing.StopAsync();
         await Eventually.HoldsAsync(() => cluster[voter].Status.IsReady, () => cluster[voter].Status.Groups[0].Reason ?? "");

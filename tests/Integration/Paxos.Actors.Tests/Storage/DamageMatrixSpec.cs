@@ -102,7 +102,7 @@ public sealed class DamageMatrixSpec
         {
             cluster.Join("d");
             await cluster.UntilAsync(
-                async () => await Record.ExceptionAsync(() => cluster["b"].Members.AddAsync(new("d"))) is null
+                async () => await Record.ExceptionAsync(() => cluster["b"].Members.AddAsync("d")) is null
                     || cluster["d"].Status.IsReady,
                 "d is added");
         }

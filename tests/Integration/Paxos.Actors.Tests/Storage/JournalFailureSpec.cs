@@ -107,7 +107,7 @@ public sealed class JournalFailureSpec
         var unwritten = await FailingWrites.BeginAsync(cluster, "b", "configuration-known");
         cluster.Join("d");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
-        await cluster["a"].Members.AddAsync(new("d"), "d:1");
+        await cluster["a"].Members.AddAsync("d", "d:1");
         await unwritten.FiredAsync();
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
         await cluster.UntilAsync(() => !cluster["b"].Status.IsReady, "b is not ready");

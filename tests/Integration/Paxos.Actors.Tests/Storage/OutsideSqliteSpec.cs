@@ -139,7 +139,7 @@ public sealed class OutsideSqliteSpec : IDisposable
         await cluster.StopAsync("c");
         Directory.Move(cluster.DirectoryOf("c"), $"{cluster.DirectoryOf("c")}-old");
         cluster.Start("c", Simulated.Joins);
-        await Eventually.SucceedsAsync(() => cluster["a"].Members.ReplaceAsync(new("c")));
+        await Eventually.SucceedsAsync(() => cluster["a"].Members.ReplaceAsync("c"));
         await cluster.HasAsync("abc/");
 
         await cluster.AssertDecidedAsync("c", names);

@@ -62,7 +62,7 @@ public sealed class PostgresJournalSpec
         cluster.StartOnPostgres("c", Simulated.Joins);
         await cluster.UntilAsync(() => cluster["c"].Status.Reason?.Contains("replace c", StringComparison.Ordinal) == true, "c waits");
         Assert.False(cluster["c"].Status.IsReady);
-        await ChangeAsync(cluster, members => members.ReplaceAsync(new NodeId("c")), voters: "a, b, c");
+        await ChangeAsync(cluster, members => members.ReplaceAsync("c"), voters: "a, b, c");
 
         await VotesAsync(cluster, "c", without: "a");
         Assert.Equal("blue", await cluster["c"].DecideAsync("color", "red"));
@@ -76,9 +76,9 @@ public sealed class PostgresJournalSpec
         await cluster["a"].DecideAsync("color", "blue");
         await WriteUntilTrimmedAsync(cluster);
         cluster.Join("d", PostgresSchemas.Settings(cluster.SchemaOf("d")));
-        await ChangeAsync(cluster, members => members.AddAsync(new NodeId("d")), voters: "a, b, c, d");
+        await ChangeAsync(cluster, members => members.AddAsync("d"), voters: "a, b, c, d");
         await cluster.CrashAsync("c");
-        await ChangeAsync(cluster, members => members.RemoveAsync(new NodeId("c")), voters: "a, b, d");
+        await ChangeAsync(cluster, members => members.RemoveAsync("c"), voters: "a, b, d");
 
         await cluster.CrashAsync("d");
         cluster.StartOnPostgres("d", $"{Simulated.Joins}paxos.address = \"d:1\"");

@@ -64,7 +64,7 @@ public sealed class WireFuzzTests : IDisposable
 
     [Fact]
     public void Bytes_are_an_envelope_or_a_serialization_exception() => Check(
-        "envelope", [.. Messages.Select(message => (object)new NodeEnvelope("c", GroupId.Default, 3, A, B, message is InstanceMessage ? "name" : "", message))]);
+        "envelope", [.. Messages.Select(message => (object)new NodeEnvelope("c", GroupId.Default, 3, A, B, message is DecisionMessage ? "name" : "", message))]);
 
     [Fact]
     public void Bytes_are_a_public_message_or_a_serialization_exception()

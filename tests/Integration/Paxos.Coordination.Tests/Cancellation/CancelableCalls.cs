@@ -1,7 +1,6 @@
 using Paxos.Actors;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
-using Paxos.Protocol;
 
 namespace Paxos.Coordination.Tests.Cancellation;
 
@@ -19,7 +18,7 @@ internal sealed record CancelableCall(string Method, Func<CancelingApp, Cancella
 internal static class CancelableCalls
 {
     private static readonly byte[] Value = [1];
-    private static readonly NodeId Stranger = new("stranger");
+    private const string Stranger = "stranger";
     private static readonly RegisterTransaction Transaction = new() { Then = [RegisterStep.Put("other", Value)] };
 
     public static readonly CancelableCall[] OfEveryApp =
@@ -78,12 +77,12 @@ internal static class CancelableCalls
     public static readonly CancelableCall[] OfMembers =
     [
         new("IStateMachineClient.QueryAsync", (app, ct) => app.Machine.QueryAsync((OpenSessions machine) => machine.Count, ct: ct)),
-        new("IReplicatedMachine.QueryAsync", (app, ct) =>
-            ((IReplicatedMachine<int, int>)app.Machine).QueryAsync((OpenSessions machine) => machine.Count, ct: ct)),
+        new("IStateMachineClient.QueryAsync", (app, ct) =>
+            app.Machine.QueryAsync((OpenSessions machine) => machine.Count, ct: ct)),
         new("PaxosExtension.BackupAsync", (app, ct) => app.Node.BackupAsync(Stream.Null, ct)),
         // These changes leave the voters as they are.
         new("IMembers.FoundAsync", (app, ct) => app.Node.Members.FoundAsync(ct)) { IsLocal = true },
-        new("IMembers.AddAsync", (app, ct) => app.Node.Members.AddAsync(new NodeId("b"), ct: ct)),
+        new("IMembers.AddAsync", (app, ct) => app.Node.Members.AddAsync("b", ct: ct)),
         new("IMembers.PromoteAsync", (app, ct) => app.Node.Members.PromoteAsync(Stranger, ct)),
         new("IMembers.RemoveAsync", (app, ct) => app.Node.Members.RemoveAsync(Stranger, ct)),
         new("IMembers.ReplaceAsync", (app, ct) => app.Node.Members.ReplaceAsync(Stranger, ct: ct)),
@@ -93,14 +92,6 @@ internal static class CancelableCalls
         },
         new("IMembers.PauseHealingAsync", (app, ct) => app.Node.Members.PauseHealingAsync(ct)),
         new("IMembers.ResumeHealingAsync", (app, ct) => app.Node.Members.ResumeHealingAsync(ct)),
-        new("MembersExtensions.AddAsync", (app, ct) => app.Node.Members.AddAsync("b", ct: ct)),
-        new("MembersExtensions.PromoteAsync", (app, ct) => app.Node.Members.PromoteAsync("stranger", ct)),
-        new("MembersExtensions.RemoveAsync", (app, ct) => app.Node.Members.RemoveAsync("stranger", ct)),
-        new("MembersExtensions.ReplaceAsync", (app, ct) => app.Node.Members.ReplaceAsync("stranger", ct: ct)),
-        new("MembersExtensions.TransferLeadershipAsync", (app, ct) => app.Node.Members.TransferLeadershipAsync("stranger", ct))
-        {
-            IsLocal = true,
-        },
     ];
 
     /// <summary>These calls need no cluster, and have tests of their own.</summary>

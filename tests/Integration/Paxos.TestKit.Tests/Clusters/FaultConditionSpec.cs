@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Wire;
 using Paxos.Protocol.MultiPaxos;
+using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Network;
 
@@ -31,6 +32,42 @@ public sealed class FaultConditionSpec
         await write;
 
         Assert.Equal((2, 1, 1), (lost.Fired, accepts.Fired, votes.Fired));
+    });
+
+    [Theory]
+    [InlineData("color", 1)]
+    [InlineData("grün", 0)]
+    public Task A_fault_hits_one_decision_by_its_name_or_by_its_value(string text, int inPhase1) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 2);
+        var prepares = cluster.Network.Watch<DecisionPrepare>(prepare => prepare.IsFor(text), to: "b");
+        var promises = cluster.Network.Watch<DecisionPromise>(promise => promise.IsFor(text), from: "b");
+        var accepts = cluster.Network.Watch<DecisionAccept>(accept => accept.IsFor(text), to: "b");
+        var held = cluster.Network.Hold<DecisionAccepted>(accepted => accepted.IsFor(text), from: "b");
+
+        var color = cluster["a"].DecideAsync("color", "grün & blau");
+        var size = cluster["a"].DecideAsync("size", "large");
+        await held.FiredAsync();
+        Assert.Equal("large", await size);
+        Assert.False(color.IsCompleted);
+        cluster.Network.Release(held);
+
+        Assert.Equal("grün & blau", await color);
+        Assert.Equal((inPhase1, inPhase1, 1, 1), (prepares.Fired, promises.Fired, accepts.Fired, held.Fired));
+    });
+
+    [Fact]
+    public Task A_promise_is_for_the_value_that_its_acceptor_has_accepted() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 2);
+        var lost = cluster.Network.Lose<DecisionAccepted>(accepted => accepted.IsFor("blue"), to: "a");
+        var promises = cluster.Network.Watch<DecisionPromise>(promise => promise.IsFor("blue"), to: "b");
+        var first = cluster["a"].DecideAsync("color", "blue");
+        await lost.FiredAsync();
+
+        Assert.Equal("blue", await cluster["b"].DecideAsync("color", "red"));
+        Assert.Equal("blue", await first);
+        Assert.NotEqual(0, promises.Fired);
     });
 
     [Fact]

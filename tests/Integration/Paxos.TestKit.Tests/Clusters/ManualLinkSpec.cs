@@ -28,7 +28,7 @@ public sealed class ManualLinkSpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
         await acceptor.RestartAsync();
         // A restart waits for all answers to earlier messages.
         await acceptor.RestartAsync();
-        await Assert.ThrowsAsync<TimeoutException>(() => acceptor.LoseAsync<InstanceMessage>(proposer, TimeSpan.Zero));
+        await Assert.ThrowsAsync<TimeoutException>(() => acceptor.LoseAsync<DecisionMessage>(proposer, TimeSpan.Zero));
 
         await proposer.RetryAsync();
         await proposer.DeliverAsync<Prepare>(acceptor);

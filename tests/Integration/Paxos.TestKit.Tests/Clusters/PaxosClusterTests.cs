@@ -38,7 +38,7 @@ public sealed class PaxosClusterTests
             {
                 try
                 {
-                    await cluster["a"].Members.ReplaceAsync(new NodeId("c"));
+                    await cluster["a"].Members.ReplaceAsync("c");
                     return true;
                 }
                 catch (PaxosException)

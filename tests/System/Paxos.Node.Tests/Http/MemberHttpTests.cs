@@ -196,15 +196,17 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
             return Asked.Count == 1;
         }
 
-        public Task<ConfigurationStatus> AddAsync(NodeId node, string? address, CancellationToken ct) => AnswerAsync($"add {node} {address}");
+        public Task<ConfigurationStatus> AddAsync(string node, string? address, CancellationToken ct) =>
+            AnswerAsync($"add {node} {address}");
 
-        public Task<ConfigurationStatus> RemoveAsync(NodeId node, CancellationToken ct) => AnswerAsync($"remove {node}");
+        public Task<ConfigurationStatus> RemoveAsync(string node, CancellationToken ct) => AnswerAsync($"remove {node}");
 
-        public Task<ConfigurationStatus> PromoteAsync(NodeId node, CancellationToken ct) => AnswerAsync($"promote {node}");
+        public Task<ConfigurationStatus> PromoteAsync(string node, CancellationToken ct) => AnswerAsync($"promote {node}");
 
-        public Task<ConfigurationStatus> ReplaceAsync(NodeId node, string? address, CancellationToken ct) => AnswerAsync($"replace {node} {address}");
+        public Task<ConfigurationStatus> ReplaceAsync(string node, string? address, CancellationToken ct) =>
+            AnswerAsync($"replace {node} {address}");
 
-        public Task TransferLeadershipAsync(NodeId node, CancellationToken ct) => AnswerAsync($"transfer {node}");
+        public Task TransferLeadershipAsync(string node, CancellationToken ct) => AnswerAsync($"transfer {node}");
 
         public Task PauseHealingAsync(CancellationToken ct) => AnswerAsync("pause");
 
