@@ -113,7 +113,8 @@ internal sealed class SampleRun(bool isFenced, string settings = "")
     private IActorRef RegionOf(string node) => Cluster.ServicesOf(node).GetRequiredService<ActorRegistry>().Get<Customer>();
 
     private void Configure(IHostApplicationBuilder app, char node) => app.Services.AddPaxos().AddAkka("app", (akka, services) =>
-        Samples.Cluster.ClusterNode.Configure(akka, node, "unused", new(4053), "d", new Store(this, services.GetRequiredService<TimeProvider>())));
+        Samples.Cluster.ClusterNode.Configure(
+            akka, node, "unused", new(4053), "d", new Store(this, services.GetRequiredService<TimeProvider>())));
 
     private void Apply(string name, ulong token, string writer)
     {
