@@ -219,7 +219,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
         }
     }
 
-    public override string ToString() => $"{instances?.Count} open instances, {store.Marked} marked rows";
+    public override string ToString() => $"{instances?.Count} open instances, {store.Marked} marked rows, {store.Holes.Count} holes";
 
     private void OnMarked(RowsMarked marked)
     {
@@ -244,12 +244,15 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
     {
         if (store.Holes.Count > 0)
             Learner.Act(repair!.OnRetry);
-        if (world.IsCalm || store.Marked == 0 || InForce.Voters.Length < 3 || world.Random.Next(RotEveryRounds) > 0)
+        // Until it has replayed its log, a restarted node has the first configuration, whose voters may have left with their copies.
+        var voters = world.Invariants.Newest.Voters;
+        if (world.IsCalm || store.Marked == 0 || voters.Length < 3 || world.Random.Next(RotEveryRounds) > 0)
             return;
         var name = store.Contents.Rows[world.Random.Next((int)Math.Min(store.Marked, store.State.Head))].Name;
-        var copies = InForce.Voters.Select(voter => world.Nodes.Find(other => other.Self == voter)?.Decisions?.Store.store);
+        var copies = voters.Select(voter => world.Nodes.Find(other => other.Self == voter)?.Decisions?.Store.store);
         if (name is "" || !copies.All(copy => copy?.IsMarked(name) == true && copy.Holes.Count == 0))
             return;
+        world.Trace($"fault: the row of {name} rots at {node.Id}");
         world.Marks.Hit(StoreMarks.Rotted);
         (store.Contents, synced) = (store.Contents.Rot(name), synced.Rot(name));
     }
