@@ -24,7 +24,7 @@ internal sealed class OrderlyStop : IExtension
     private const string AppActors = "paxos-app-actors";
     private const string Releases = "paxos-releases";
 
-    private static readonly string[] OwnActors = [AkkaTransport.EndpointName, ReceptionistActor.Name, ClientCalls.ActorName];
+    private static readonly string[] OwnActors = [AkkaTransport.EndpointName, CallContract.Receptionist, ClientCalls.ActorName];
 
     private readonly ExtendedActorSystem system;
     private readonly TaskCompletionSource downed = new(TaskCreationOptions.RunContinuationsAsynchronously);

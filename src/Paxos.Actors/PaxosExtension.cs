@@ -103,7 +103,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 new ReplicatedRegisters(store.Calls),
                 new DecisionReception(node, endpoint, decisions, lists, Logger),
                 setup.Users is null ? null : new CallerCheck(setup.Users, node.Board, Tls.Of(system) is { HasRules: true, AcceptsBoth: false })),
-            ReceptionistActor.Name);
+            CallContract.Receptionist);
         if (Settings.IsSingleNode && system.Settings.HasCluster)
             JoinItself(system);
         _ = setup.Users?.KeepKnownAsync(node.Board.Ended);

@@ -74,3 +74,11 @@ internal static class CallFailure
         _ => new OutcomeUnknownException(failed.Message),
     };
 }
+
+/// <summary>A group takes no numbered writes at this member yet. The client waits, and keeps the number.</summary>
+internal sealed class NumberRefusedException(string message) : Exception(message);
+
+/// <summary>
+/// The member no longer knows the watch. The client then opens a new one at the same position, so no app sees this exception.
+/// </summary>
+internal sealed class WatchLostException() : Exception("The watch is not open here.");

@@ -185,7 +185,7 @@ internal sealed class CallSender(
         var place = members.PlaceOf(member);
         ICanTell target = place == receptionist.Path.Address
             ? receptionist
-            : context.ActorSelection($"{place}/user/{ReceptionistActor.Name}");
+            : context.ActorSelection($"{place}/user/{CallContract.Receptionist}");
         (members.Links.CourierTo(place) ?? target).Tell(new Calls(message), context.Self);
     }
 

@@ -91,7 +91,7 @@ internal sealed class ClientCalls
         var decide = new Decision.Decide(name, value);
         Check(decide);
         var reply = await CallAsync(new Proto.Call { Decide = DecisionFormat.ToProto(decide) }, mayRepeat: true, ct).ConfigureAwait(false);
-        return reply.Decided?.Value ?? throw NotAsked();
+        return reply.Decided?.Value ?? throw CallContract.NotAsked();
     }
 
     public async Task<string?> ReadDecisionAsync(string name, CancellationToken ct)
@@ -103,7 +103,7 @@ internal sealed class ClientCalls
         {
             Proto.Reply.OutcomeOneofCase.Decided => reply.Decided.Value,
             Proto.Reply.OutcomeOneofCase.Undecided => null,
-            _ => throw NotAsked(),
+            _ => throw CallContract.NotAsked(),
         };
     }
 
@@ -112,14 +112,14 @@ internal sealed class ClientCalls
         if (range.Problem is { } problem)
             throw new ArgumentException(problem);
         var reply = await CallAsync(new Proto.Call { ListDecisions = ListFormat.ToProto(range) }, mayRepeat: true, ct).ConfigureAwait(false);
-        return ListFormat.FromProto(reply.Decisions ?? throw NotAsked());
+        return ListFormat.FromProto(reply.Decisions ?? throw CallContract.NotAsked());
     }
 
     public async Task<Decision.Retirement> RetireAsync(Decision.Retire retire, CancellationToken ct)
     {
         Check(retire);
         var reply = await CallAsync(new Proto.Call { Retire = DecisionFormat.ToProto(retire) }, mayRepeat: true, ct).ConfigureAwait(false);
-        return DecisionFormat.FromProto(reply.Retirement ?? throw NotAsked());
+        return DecisionFormat.FromProto(reply.Retirement ?? throw CallContract.NotAsked());
     }
 
     /// <summary>Sends a command to a member, and returns the machine's result.</summary>
@@ -130,25 +130,26 @@ internal sealed class ClientCalls
         command.Generation = generation;
         var mayRepeat = idempotencyKey is not null;
         var reply = Spans.AreWanted ? TraceAsync(Spans.Apply, command, mayRepeat, ct) : CallAsync(command, mayRepeat, ct);
-        return ResultOf(await reply.ConfigureAwait(false));
+        return CallContract.ResultOf(await reply.ConfigureAwait(false));
     }
 
     /// <summary>Sends a command of a session to a member, and returns its result.</summary>
     /// <param name="isLimited">False: the limits of calls in progress do not apply.</param>
     /// <param name="isRenewal">As in <see cref="CallOptions.IsRenewal"/>.</param>
     public async Task<Value> SendAsync(Proto.Call command, bool isLimited, bool isRenewal, CancellationToken ct) =>
-        ResultOf(await CallAsync(command, mayRepeat: true, ct, isLimited, isRenewal).ConfigureAwait(false));
+        CallContract.ResultOf(await CallAsync(command, mayRepeat: true, ct, isLimited, isRenewal).ConfigureAwait(false));
 
     /// <param name="machine">Empty: the registers.</param>
     /// <inheritdoc cref="IRevocable.RevokeAsync"/>
     public async Task<ulong> RevokeAsync(string machine, ulong generation, CancellationToken ct)
     {
         var call = new Proto.Call { Revoke = new Proto.Revocation { Machine = machine, Generation = generation } };
-        return Generations.Decode(ResultOf(await CallAsync(call, mayRepeat: true, ct).ConfigureAwait(false)));
+        return Generations.Decode(CallContract.ResultOf(await CallAsync(call, mayRepeat: true, ct).ConfigureAwait(false)));
     }
 
     /// <summary>Sends a question to a member, and returns the machine's answer.</summary>
-    public async Task<Value> QueryAsync(Proto.Call question, CancellationToken ct) => ResultOf(await ReadAsync(question, ct).ConfigureAwait(false));
+    public async Task<Value> QueryAsync(Proto.Call question, CancellationToken ct) =>
+        CallContract.ResultOf(await ReadAsync(question, ct).ConfigureAwait(false));
 
     /// <summary>Sends a question to a member, and returns its whole reply.</summary>
     public Task<Proto.Reply> ReadAsync(Proto.Call question, CancellationToken ct) => !question.IsLocal && Spans.AreWanted
@@ -202,11 +203,6 @@ internal sealed class ClientCalls
         if (ended.IsCancellationRequested)
             throw new NotAppliedException(NotAppliedReason.NoQuorum, "This client's actor system has ended. Nothing was sent.");
     }
-
-    public static Value ResultOf(Proto.Reply reply) =>
-        reply.OutcomeCase == Proto.Reply.OutcomeOneofCase.Result ? new Value(reply.Result.Memory) : throw NotAsked();
-
-    private static OutcomeUnknownException NotAsked() => new("The member's answer does not match the call.");
 
     private static void Check(Decision.Request request)
     {

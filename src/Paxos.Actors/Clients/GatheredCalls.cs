@@ -88,6 +88,3 @@ internal sealed class GatheredCalls(NodeContext node)
         gathered.Clear();
     }
 }
-
-/// <summary>A group takes no numbered writes at this member yet. The client waits, and keeps the number.</summary>
-internal sealed class NumberRefusedException(string message) : Exception(message);

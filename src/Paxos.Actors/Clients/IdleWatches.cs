@@ -4,7 +4,7 @@ using Proto = Paxos.Actors.Wire.Proto;
 namespace Paxos.Actors.Clients;
 
 /// <summary>
-/// Carries all idle watches of a client for one service in one call, which the member's <see cref="OpenIdleWatches"/> answers. A watch
+/// Carries all idle watches of a client for one service in one call, which the member's <c>OpenIdleWatches</c> answers. A watch
 /// leaves with its first page that has more than progress.
 /// </summary>
 /// <remarks>Invariant: any failure loses all these watches, because a page may be lost. Each begins again at its cursor.</remarks>
@@ -86,7 +86,7 @@ internal sealed class IdleWatches(ClientCalls client, string machine)
                 return null;
             }
             var next = new Proto.IdleNext { Id = id, Page = page, Machine = machine };
-            while (next.Added.Count < OpenIdleWatches.MaxAdded && added.TryDequeue(out var watch))
+            while (next.Added.Count < CallContract.MaxAddedWatches && added.TryDequeue(out var watch))
                 next.Added.Add(watch);
             changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
             return (next, added.Count > 0 ? Task.CompletedTask : changed.Task);

@@ -22,7 +22,7 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
     private (IList<string> Texts, List<Address> Addresses) listed = ([], []);
 
     public PeerLinks Links { get; } = new(
-        (ExtendedActorSystem)system, ReceptionistActor.Name, Platform.Of(system).Connections, bypasses: settings.Quarantine.Bypasses);
+        (ExtendedActorSystem)system, CallContract.Receptionist, Platform.Of(system).Connections, bypasses: settings.Quarantine.Bypasses);
 
     /// <summary>Names the quarantines that keep this client from members. Null: there is none.</summary>
     public string? QuarantineProblem =>

@@ -5,9 +5,6 @@ namespace Paxos.Actors.Clients;
 /// <summary>The member's end of <see cref="IdleWatches"/>. It answers one call with the pages of all watches that have events.</summary>
 internal sealed class OpenIdleWatches(TimeProvider time)
 {
-    /// <summary>The most watches that one call adds.</summary>
-    public const int MaxAdded = 4096;
-
     // Covers the id of a watch, and the framing of its page.
     private const int EntryBytes = 32;
 
@@ -28,7 +25,7 @@ internal sealed class OpenIdleWatches(TimeProvider time)
     /// <exception cref="WatchLostException">The caller asked for a page other than the next one.</exception>
     public async Task<Proto.IdlePages> NextAsync(Proto.IdleNext next, Func<ulong, OpenWatch?> find)
     {
-        if (next.Page != nextPage || next.Added.Count > MaxAdded)
+        if (next.Page != nextPage || next.Added.Count > CallContract.MaxAddedWatches)
             throw new WatchLostException();
         (nextPage, askedAt) = (nextPage + 1, time.GetTimestamp());
         var call = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

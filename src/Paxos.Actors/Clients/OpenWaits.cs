@@ -12,9 +12,6 @@ namespace Paxos.Actors.Clients;
 /// <param name="memory">Counts the waits that are over. The <see cref="WaitsActor"/> counts the others.</param>
 internal sealed class OpenWaits(ulong id, IActorRef endpoint, SharedBuffer.Part memory, TimeProvider time)
 {
-    /// <summary>The most names in one list of a message.</summary>
-    public const int MaxNames = 256;
-
     private const int NameBytes = 128;
     private const double MaxLoad = 1.5;
 
@@ -60,7 +57,7 @@ internal sealed class OpenWaits(ulong id, IActorRef endpoint, SharedBuffer.Part 
         var page = new Proto.WaitPage();
         lock (gate)
         {
-            foreach (var (name, isRefused) in over.Take(MaxNames))
+            foreach (var (name, isRefused) in over.Take(CallContract.MaxWaitNames))
                 (isRefused ? page.Refused : page.Over).Add(name);
         }
         return page;

@@ -140,8 +140,3 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeP
         ending.Dispose();
     }
 }
-
-/// <summary>
-/// The member no longer knows the watch. The client then opens a new one at the same position, so no app sees this exception.
-/// </summary>
-internal sealed class WatchLostException() : Exception("The watch is not open here.");

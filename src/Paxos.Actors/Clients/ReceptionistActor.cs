@@ -35,8 +35,6 @@ internal sealed class ReceptionistActor(
     DecisionReception decisions,
     CallerCheck? check) : UntypedActor, IWithTimers
 {
-    public const string Name = "paxos-desk";
-
     // Messages that wait until it is known which user has sent them.
     private const int MaxUnchecked = 1000;
 

@@ -25,7 +25,7 @@ internal static class RegisterReply
 
     public static RegisterAnswer FromProto(Proto.Reply reply)
     {
-        var answer = RegisterAnswer.Decode(ClientCalls.ResultOf(reply));
+        var answer = RegisterAnswer.Decode(CallContract.ResultOf(reply));
         if (reply.TtlsMs.Count == answer.Rows.Count)
             answer = answer with { Rows = new([.. answer.Rows.Zip(reply.TtlsMs, (row, ttlMs) => row with { TtlMs = ttlMs })]) };
         if (reply.Sessions.Count == answer.Rows.Count)

@@ -7,7 +7,7 @@ using Proto = Paxos.Actors.Wire.Proto;
 namespace Paxos.Actors.Clients;
 
 /// <summary>
-/// The waits of a client for decisions. One loop keeps the member's <see cref="OpenWaits"/> equal to them. After any failure, it gives all
+/// The waits of a client for decisions. One loop keeps the member's <c>OpenWaits</c> equal to them. After any failure, it gives all
 /// names to its member again, which may be another one.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
@@ -138,9 +138,9 @@ internal sealed class RemoteWaits(ClientCalls client)
         {
             if (callers.Count == 0 && removed.Count == 0)
                 return null;
-            var next = new Proto.WaitNext { Id = id, Page = page, Removed = { removed.Take(OpenWaits.MaxNames) } };
+            var next = new Proto.WaitNext { Id = id, Page = page, Removed = { removed.Take(CallContract.MaxWaitNames) } };
             removed.ExceptWith(next.Removed);
-            next.Added.Add(added.Where(name => !removed.Contains(name)).Take(OpenWaits.MaxNames));
+            next.Added.Add(added.Where(name => !removed.Contains(name)).Take(CallContract.MaxWaitNames));
             added.ExceptWith(next.Added);
             changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
             return (next, added.Count + removed.Count > 0 || callers.Count == 0 ? Task.CompletedTask : changed.Task);

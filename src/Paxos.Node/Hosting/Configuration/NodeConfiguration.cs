@@ -48,7 +48,7 @@ internal sealed class NodeConfiguration
 
           # Other systems can send messages to these actors. They can neither stop actors here nor start their own.
           remote.untrusted-mode = on
-          remote.trusted-selection-paths = ["/user/{{AkkaTransport.EndpointName}}", "/user/{{ReceptionistActor.Name}}"]
+          remote.trusted-selection-paths = ["/user/{{AkkaTransport.EndpointName}}", "/user/{{CallContract.Receptionist}}"]
           actor {
             serializers {
               json = "Paxos.Node.Hosting.NoSerializer, paxos"

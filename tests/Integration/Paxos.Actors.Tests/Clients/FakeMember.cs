@@ -79,7 +79,7 @@ internal sealed class FakeMember
     {
         cluster.StartApp(name);
         cluster.System(name).ActorOf(
-            LocalProps.Create(() => new Forwarder($"{Address}/user/{ReceptionistActor.Name}")), ReceptionistActor.Name);
+            LocalProps.Create(() => new Forwarder($"{Address}/user/{CallContract.Receptionist}")), CallContract.Receptionist);
         return $"akka.tcp://app@{name}:1";
     }
 
@@ -98,7 +98,7 @@ internal sealed class FakeMember
         new Replies(new Proto.Replies { Caller = caller ?? last.Number, IsServing = true, Taken = last.Message, Items = { replies } }),
         receptionist);
 
-    private IActorRef Begin() => system.ActorOf(LocalProps.Create(() => new FakeReceptionist(this)), ReceptionistActor.Name);
+    private IActorRef Begin() => system.ActorOf(LocalProps.Create(() => new FakeReceptionist(this)), CallContract.Receptionist);
 
     private sealed record Heard(IActorRef Caller, ulong Number, ulong Message);
 

@@ -161,7 +161,7 @@ public sealed class IdleWatchesSpec
     public Task A_member_parks_a_watch_once_and_only_for_its_caller() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1);
-        var (probe, receptionist) = (cluster.CreateTestProbe("a"), cluster.System("a").ActorSelection($"/user/{ReceptionistActor.Name}"));
+        var (probe, receptionist) = (cluster.CreateTestProbe("a"), cluster.System("a").ActorSelection($"/user/{CallContract.Receptionist}"));
         await AskAsync(7, new() { Watch = new() { Id = 1, Key = "k" } });
 
         Assert.Equal([1UL], (await AskAsync(8, new() { Idle = new() { Id = 9, Added = { 1 } } })).Idle.Lost);

@@ -67,7 +67,7 @@ public sealed class ReceptionistBytesSpec
         var users = new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock);
         await using var cluster = await Simulated.StartAsync(
             "paxos.limits.nodes.max-unchecked-bytes = 50000", nodes: 1, PaxosSetup.Empty.WithUsers(users));
-        var receptionist = UserActors.Find(cluster.System("a"), ReceptionistActor.Name);
+        var receptionist = UserActors.Find(cluster.System("a"), CallContract.Receptionist);
         using var inbox = Inbox.Create(cluster.System("a"));
         // The next read of the users waits for UserDirectory.ReadInterval.
         await users.ReadAsync(CancellationToken.None);

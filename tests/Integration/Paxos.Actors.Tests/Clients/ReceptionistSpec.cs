@@ -238,7 +238,7 @@ public sealed class ReceptionistSpec
     }
 
     private static ActorRefWithCell Receptionist(SimulatedCluster cluster) =>
-        UserActors.Find(cluster.System("a"), ReceptionistActor.Name);
+        UserActors.Find(cluster.System("a"), CallContract.Receptionist);
 
     private static Task<Dictionary<ulong, Proto.Reply>> AskAsync(SimulatedCluster cluster, params Proto.Call[] calls) =>
         AskAsync(cluster, 7, calls);

@@ -207,7 +207,7 @@ public sealed class UsersSpec : IAsyncLifetime, IDisposable
         var write = new Proto.Call { Id = 1, Decide = new Proto.Decide { Name = "b", Value = "blue" } };
         (string Actor, object Message, string Reason)[] attempts =
         [
-            (ReceptionistActor.Name, new Calls(new Proto.Calls { Certificate = "client/admin", Items = { write } }), "it sent calls for somebody else than CN=reader"),
+            (CallContract.Receptionist, new Calls(new Proto.Calls { Certificate = "client/admin", Items = { write } }), "it sent calls for somebody else than CN=reader"),
             (AkkaTransport.EndpointName, new Decision.Decide("b", "blue"), "it sent a message that is only for nodes"),
         ];
         foreach (var (actor, message, reason) in attempts)
