@@ -4,15 +4,15 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
-using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Reports;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors;
 

@@ -11,7 +11,7 @@ using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors;
 

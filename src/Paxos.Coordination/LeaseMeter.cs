@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Paxos.Actors;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 
 namespace Paxos.Coordination;
 

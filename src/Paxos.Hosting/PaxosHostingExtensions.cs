@@ -15,6 +15,7 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Coordination;
 using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Hosting;
 

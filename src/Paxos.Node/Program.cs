@@ -1,6 +1,4 @@
-using Paxos.Node;
-using Paxos.Node.Commands;
-using Paxos.Node.Local;
+using Paxos.Node.Cli;
 
 if (args is [NodeCommand.Name, ..])
     ThreadSettings.Apply();

@@ -2,6 +2,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Backups;
 

@@ -8,6 +8,7 @@ using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Backups;

@@ -1,4 +1,4 @@
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.ClientWire;
 
 /// <summary>Combines waiting items into one message, up to a maximum size.</summary>
 internal static class Batches

@@ -2,7 +2,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Protocol;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.ClientWire;
 
 /// <summary>What a client and a member must agree on, beyond the form of their messages.</summary>
 internal static class CallContract

@@ -2,7 +2,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.ClientWire;
 
 /// <summary>Converts the exceptions of calls to numbers on the wire, and back. The numbers must never change.</summary>
 internal static class CallFailure

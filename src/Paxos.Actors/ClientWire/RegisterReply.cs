@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Paxos.Protocol.Registers;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.ClientWire;
 
 /// <summary>
 /// Converts the answer to a query of registers to and from a reply. Times to live and sessions travel beside the canonical answer, because

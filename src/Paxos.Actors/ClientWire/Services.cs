@@ -1,6 +1,6 @@
 using Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.ClientWire;
 
 /// <summary>Names the parts of a cluster that a member may serve or not. A state machine's service has the machine's name.</summary>
 internal static class Services

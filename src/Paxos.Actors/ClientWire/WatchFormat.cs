@@ -5,7 +5,7 @@ using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.ClientWire;
 
 /// <summary>
 /// Converts the events of watches to messages, and back. The events of state machines use the kinds of register events. A notification is a

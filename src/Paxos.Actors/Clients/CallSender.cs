@@ -1,8 +1,9 @@
 using Akka.Actor;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
-using Paxos.Remoting;
+using Paxos.Remoting.Security;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
+using Paxos.Actors.Reports;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;

@@ -7,6 +7,7 @@ using Paxos.Actors.Lookups;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Transport;
 using Paxos.Remoting;
+using Paxos.Remoting.Security;
 
 namespace Paxos.Actors.Clients;
 

@@ -1,3 +1,4 @@
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Platforms;
 using Proto = Paxos.Actors.Wire.Proto;
 

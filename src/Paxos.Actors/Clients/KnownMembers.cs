@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Clients;
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.ClientWire;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Clients;

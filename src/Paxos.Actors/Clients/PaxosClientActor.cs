@@ -1,12 +1,15 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Remoting;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Sockets;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;

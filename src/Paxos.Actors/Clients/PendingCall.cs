@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Proto = Paxos.Actors.Wire.Proto;
 

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Protocol;

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;

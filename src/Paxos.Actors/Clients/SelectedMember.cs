@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.ClientWire;
 using Fitness = Paxos.Actors.Wire.Proto.Fitness;
 
 namespace Paxos.Actors.Clients;

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.ClientWire;
 
 namespace Paxos.Actors.Clients;
 

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.Node;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;

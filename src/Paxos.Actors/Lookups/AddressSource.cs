@@ -5,8 +5,8 @@ using Akka.Discovery;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
-using Paxos.Protocol;
-using Paxos.Remoting;
+using Paxos.Protocol.Membership;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Lookups;
 

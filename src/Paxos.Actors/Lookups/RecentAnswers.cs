@@ -1,4 +1,4 @@
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Lookups;
 

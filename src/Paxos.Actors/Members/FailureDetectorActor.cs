@@ -4,10 +4,11 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 using Paxos.Remoting;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Members;
 
 /// <summary>
 /// Starts a round of heartbeats. The message goes through the endpoint, behind the answers that wait there. Otherwise a busy node would

@@ -6,7 +6,8 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
-using Paxos.Remoting;
+using Paxos.Protocol.Membership;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Members;
 

@@ -4,6 +4,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Members;
 

@@ -3,6 +3,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Members;
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Members;
 

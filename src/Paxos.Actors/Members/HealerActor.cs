@@ -7,6 +7,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
+using Paxos.Protocol.Membership;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Members;

@@ -3,6 +3,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Members;
 

@@ -1,7 +1,7 @@
 using Paxos.Actors.State;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Healing;
-using Paxos.Protocol.Members;
 
 namespace Paxos.Actors.Members;
 

@@ -7,7 +7,6 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
-using Paxos.Protocol.Members;
 using Paxos.Protocol.SingleDecree;
 using Paxos.Remoting;
 

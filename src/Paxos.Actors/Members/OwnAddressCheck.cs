@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Members;
 

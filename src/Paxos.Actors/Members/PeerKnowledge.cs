@@ -1,6 +1,6 @@
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Members;
 

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Members;
 

@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Monitoring;
-using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Reports;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Remoting;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Members;
 
 /// <summary>Logs what this node waits for, its derived notices, which nodes fall silent, and which come back.</summary>
 internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers

@@ -6,8 +6,9 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
 using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Members;
 
 /// <summary>Shows the quarantines between this node and other members, and asks the host for a restart if they leave no quorum.</summary>
 /// <remarks>The node keeps running, because to Paxos a quarantine is only lost messages.</remarks>

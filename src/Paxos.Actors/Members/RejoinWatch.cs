@@ -4,6 +4,7 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Members;
 

@@ -1,6 +1,7 @@
 using Paxos.Actors.Roles;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Migrations;

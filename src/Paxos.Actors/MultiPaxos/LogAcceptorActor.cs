@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Persistence;
+using Paxos.Actors.Log;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.MultiPaxos;
 
-namespace Paxos.Actors.Log;
+namespace Paxos.Actors.MultiPaxos;
 
 /// <summary>
 /// The acceptor of Multi-Paxos for one log, a persistent actor. It runs one <see cref="Acceptor"/>, whose promise covers all slots, and

@@ -1,12 +1,13 @@
 using Akka.Actor;
 using Akka.Persistence;
+using Paxos.Actors.Log;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 
-namespace Paxos.Actors.Log;
+namespace Paxos.Actors.MultiPaxos;
 
 /// <summary>
 /// The proposer of Multi-Paxos for one log, a persistent actor. Its <see cref="Proposer"/> becomes the leader with one

@@ -14,9 +14,10 @@ using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
+using Paxos.Protocol.Membership;
 using Paxos.Remoting;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Node;
 
 /// <summary>The actor /user/paxos. It starts the node's other actors, and routes messages to them.</summary>
 /// <param name="import">Returns the actor that imports the decisions of an earlier release, or null if the node has none.</param>

@@ -1,13 +1,13 @@
 using Akka.Event;
-using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Node;
 
 /// <summary>Decides whether a message from another node is for this cluster and this incarnation, and comes from a member.</summary>
 internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory directory, HostedLogs hosted, ILoggingAdapter log)

@@ -7,7 +7,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Remoting;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Node;
 
 /// <summary>Tells its parent if a file of the running node is deleted or replaced. It also runs the test of the free space.</summary>
 internal sealed class FileWatch(NodeContext node, DataDirectory directory) : UntypedActor, IWithTimers

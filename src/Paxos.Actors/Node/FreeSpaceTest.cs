@@ -3,7 +3,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Node;
 
 /// <summary>Tries a write of the size of a large record if the disk seems to have no room for one.</summary>
 /// <remarks>

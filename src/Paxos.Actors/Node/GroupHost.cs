@@ -6,8 +6,9 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
+using Paxos.Protocol.Membership;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Node;
 
 /// <summary>Hosts <see cref="NodeGroups"/> within the endpoint: opens and closes the groups, and balances their leaders.</summary>
 internal sealed class GroupHost(

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.Log;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
@@ -6,7 +7,7 @@ using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 
-namespace Paxos.Actors.Log;
+namespace Paxos.Actors.Node;
 
 /// <summary>Starts and stops the supervisors of the logs, as <see cref="NodeGroups"/> decides. Only the endpoint uses it.</summary>
 internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogGroups logs, IActorContext context)

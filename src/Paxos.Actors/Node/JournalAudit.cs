@@ -5,7 +5,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Remoting;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Node;
 
 /// <summary>The journal has all records that it had confirmed to earlier processes, so the roles may start.</summary>
 internal sealed record JournalAudited : INoSerializationVerificationNeeded;

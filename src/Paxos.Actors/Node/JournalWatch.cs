@@ -5,7 +5,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Remoting;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Node;
 
 /// <summary>Looks at the journal every second, and publishes its notices. Tells its parent if this node must not use it any more.</summary>
 internal sealed class JournalWatch(NodeContext node) : UntypedActor, IWithTimers

@@ -1,6 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
+using Paxos.Actors.MultiPaxos;
+using Paxos.Actors.Raft;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
@@ -9,7 +12,7 @@ using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Paxos.Remoting;
 
-namespace Paxos.Actors.Log;
+namespace Paxos.Actors.Node;
 
 /// <summary>Starts the roles of one log on this node, restarts roles that fail, and hosts the <see cref="GroupLife"/>.</summary>
 internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost

@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Multi = Paxos.Protocol.MultiPaxos;
-using Raft = Paxos.Protocol.Raft;
+using RaftCore = Paxos.Protocol.Raft;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Node;
 
 /// <summary>The messages that go to the roles of a log.</summary>
 internal static class LogTraffic
@@ -15,8 +15,8 @@ internal static class LogTraffic
             or Multi.Confirm or Multi.Confirmed or Multi.TakeOver or Multi.Observe or Multi.Observed;
 
     private static bool IsOfRaft(Message message) =>
-        message is Raft.AppendEntries or Raft.Answer or Raft.Heartbeat or Raft.PreVote or Raft.PreVoted or Raft.RequestVote
-            or Raft.InstallSnapshot or Raft.TimeoutNow or Raft.LeaderWanted;
+        message is RaftCore.AppendEntries or RaftCore.Answer or RaftCore.Heartbeat or RaftCore.PreVote or RaftCore.PreVoted
+            or RaftCore.RequestVote or RaftCore.InstallSnapshot or RaftCore.TimeoutNow or RaftCore.LeaderWanted;
 
     private static bool IsOfBoth(Message message) =>
         message is Submit or ConfirmRead or ReadConfirmed or Refused or Reconfigure or Transfer or Resign or LeaderIs or Entries or Trim

@@ -10,7 +10,7 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Remoting;
 
-namespace Paxos.Actors;
+namespace Paxos.Actors.Node;
 
 /// <summary>
 /// Reads the snapshots, the segments and the small files of a running node, and has damaged ones written again. Only a start needs most of

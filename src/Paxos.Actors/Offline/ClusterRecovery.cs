@@ -8,6 +8,7 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Offline;
 

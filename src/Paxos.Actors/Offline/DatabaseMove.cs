@@ -2,6 +2,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Offline;
 

@@ -3,7 +3,7 @@ using Microsoft.Data.Sqlite;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Offline;
 

@@ -4,6 +4,7 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Offline;
 

@@ -2,6 +2,7 @@ using Paxos.Actors.Migrations;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Offline;

@@ -2,6 +2,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.Protocol.Raft;
 

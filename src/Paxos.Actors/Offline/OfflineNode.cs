@@ -6,6 +6,7 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.Registers;
 using Paxos.Protocol.SingleDecree;
 

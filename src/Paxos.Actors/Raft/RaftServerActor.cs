@@ -1,11 +1,12 @@
 using Akka.Actor;
 using Akka.Persistence;
+using Paxos.Actors.Log;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Raft;
 
-namespace Paxos.Actors.Log;
+namespace Paxos.Actors.Raft;
 
 /// <summary>
 /// The server of Raft for one log, a persistent actor. Its <see cref="Server"/> stores the log, votes and leads. It is one actor, because

@@ -1,11 +1,12 @@
 using Google.Protobuf;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 // These put the outcome of a call into the ReplyBox of its app.
 

@@ -5,7 +5,7 @@ using Paxos.Actors.Users;
 using Paxos.Protocol;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>Finds out which user has sent a message with calls.</summary>
 /// <param name="hasCertificates">

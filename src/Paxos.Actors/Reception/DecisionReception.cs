@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
@@ -9,7 +10,7 @@ using Paxos.Actors.Wire;
 using Paxos.Remoting;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>Runs the calls of clients for decisions. Only the receptionist uses it.</summary>
 internal sealed class DecisionReception(NodeContext node, IActorRef endpoint, DecisionCalls calls, DecisionLists lists, ILoggingAdapter log)

@@ -1,9 +1,10 @@
 using System.IO.Hashing;
 using System.Text;
 using Akka.Actor;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Users;
@@ -11,7 +12,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>Gathers the calls of one message of a client, so that each group gets its calls in one message too.</summary>
 internal sealed class GatheredCalls(NodeContext node)

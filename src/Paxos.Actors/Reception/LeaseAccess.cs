@@ -3,7 +3,7 @@ using Paxos.Actors.Users;
 using Paxos.Protocol;
 using Paxos.Protocol.Leases;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>Applies the permissions of a user to leases. They cover the name of a lease like a key.</summary>
 internal static class LeaseAccess

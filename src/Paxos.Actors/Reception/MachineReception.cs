@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
 using Paxos.Actors.StateMachines;
@@ -7,7 +8,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>Checks and begins the commands and queries that clients send for state machines and leases.</summary>
 internal sealed class MachineReception(IReadOnlyDictionary<string, HostedMachine> machines, GatheredCalls gathered)

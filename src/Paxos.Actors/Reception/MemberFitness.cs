@@ -1,8 +1,9 @@
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.State;
 using Paxos.Actors.StateMachines;
 using Fitness = Paxos.Actors.Wire.Proto.Fitness;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>Judges how this member would treat a client's call. A wrong verdict can delay a call, but cannot change its result.</summary>
 /// <param name="users">The group with the users, which every call needs. Null: the cluster has none.</param>

@@ -1,8 +1,9 @@
+using Paxos.Actors.ClientWire;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
-/// <summary>The member's end of <see cref="IdleWatches"/>. It answers one call with the pages of all watches that have events.</summary>
+/// <summary>The member's end of <c>IdleWatches</c>. It answers one call with the pages of all watches that have events.</summary>
 internal sealed class OpenIdleWatches(TimeProvider time)
 {
     // Covers the id of a watch, and the framing of its page.

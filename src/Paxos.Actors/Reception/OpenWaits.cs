@@ -1,11 +1,12 @@
 using Akka.Actor;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Limits;
 using Paxos.Actors.SingleDecree;
 using Paxos.Actors.Users;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>The decisions for which one client waits at this node. The client asks which waits are over, with one call for all.</summary>
 /// <remarks>It keeps no values, because ten thousand of them may arrive at once. The client reads each one.</remarks>

@@ -1,8 +1,9 @@
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>A watch of an app that is not a member. The app requests the events page by page.</summary>
 internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeProvider time) : IDisposable

@@ -1,8 +1,9 @@
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Users;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>The watches that clients have open at this node.</summary>
 internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)

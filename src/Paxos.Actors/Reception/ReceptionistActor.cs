@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
@@ -16,9 +17,10 @@ using Paxos.Actors.Wire;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>
 /// Runs the calls of apps that are not members as if this node had made them, and answers each call by the node's deadline. The actor's

@@ -3,7 +3,7 @@ using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>Applies the permissions of a user to the commands for registers.</summary>
 internal static class RegisterAccess

@@ -1,3 +1,4 @@
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
@@ -10,7 +11,7 @@ using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>Checks and begins the commands and queries that clients send for the registers.</summary>
 internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup> registers, IRegisterStore store, GatheredCalls gathered)

@@ -1,11 +1,12 @@
 using Akka.Actor;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Wire;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 using Proto = Paxos.Actors.Wire.Proto;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>
 /// Collects the replies for one caller. Any thread may add a reply. The first one wakes the receptionist, which sends all replies that wait

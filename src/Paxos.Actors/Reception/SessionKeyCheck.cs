@@ -3,7 +3,7 @@ using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.Actors.Clients;
+namespace Paxos.Actors.Reception;
 
 /// <summary>Closes a session that gets a key after its user has lost the permission for that key.</summary>
 /// <remarks>

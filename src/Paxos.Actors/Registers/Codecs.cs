@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Paxos.Actors.Registers.Json;
 
 namespace Paxos.Actors.Registers;
 

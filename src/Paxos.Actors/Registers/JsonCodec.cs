@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Paxos.Actors.Registers.Json;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Registers;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Paxos.Actors.Registers.Json;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Registers;

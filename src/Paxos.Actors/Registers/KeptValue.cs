@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Reflection;
-using Paxos.Actors.Registers.Json;
 
 namespace Paxos.Actors.Registers;
 

@@ -1,8 +1,9 @@
 using Akka.Actor;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.State;
-using Paxos.Remoting;
+using Paxos.Remoting.Security;
 
-namespace Paxos.Actors.Monitoring.Reports;
+namespace Paxos.Actors.Reports;
 
 /// <summary>The notices that no actor raises, because they follow from the facts of the node.</summary>
 internal static class DerivedNotices

@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 
-namespace Paxos.Actors.Monitoring.Reports;
+namespace Paxos.Actors.Reports;
 
 /// <summary>The meter "Paxos" of one node.</summary>
 internal sealed class PaxosMeter : IDisposable

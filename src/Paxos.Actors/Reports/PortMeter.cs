@@ -1,8 +1,9 @@
 using System.Diagnostics.Metrics;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
-namespace Paxos.Actors.Monitoring.Reports;
+namespace Paxos.Actors.Reports;
 
 /// <summary>The metrics of the ports of a node, in the meter "Paxos".</summary>
 internal sealed class PortMeter : IDisposable

@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
 using Akka.Event;
+using Paxos.Actors.Monitoring;
 
-namespace Paxos.Actors.Monitoring.Reports;
+namespace Paxos.Actors.Reports;
 
 /// <summary>Logs what the node waits for, once for each change, and logs the end of the wait.</summary>
 internal sealed class ReadinessLog(ILoggingAdapter log)

@@ -1,8 +1,9 @@
 using System.Diagnostics;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 
-namespace Paxos.Actors.Monitoring.Reports;
+namespace Paxos.Actors.Reports;
 
 /// <summary>
 /// Begins and ends the spans of commands, in the activity source "Paxos" (System.Diagnostics). A span on another node exists only if the

@@ -1,7 +1,8 @@
 using System.Diagnostics;
+using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
 
-namespace Paxos.Actors.Monitoring.Reports;
+namespace Paxos.Actors.Reports;
 
 /// <summary>Measures how long commands and slots stay in each stage. Slots are measured on the leader.</summary>
 internal sealed class StageTimes(PaxosMeter meter, GroupId group)

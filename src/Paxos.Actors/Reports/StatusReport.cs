@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 
-namespace Paxos.Actors.Monitoring.Reports;
+namespace Paxos.Actors.Reports;
 
 /// <summary>Reads the <see cref="NodeStatus"/> from what the actors have published. Any thread may use it.</summary>
 internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Member self)

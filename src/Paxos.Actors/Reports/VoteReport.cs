@@ -1,9 +1,10 @@
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
 
-namespace Paxos.Actors.Monitoring.Reports;
+namespace Paxos.Actors.Reports;
 
 /// <summary>Says whether the cluster waits for this node's vote, see <see cref="VoteReadiness"/>. Any thread may use it.</summary>
 internal sealed class VoteReport(PaxosSettings settings, StatusBoard board, Member self)

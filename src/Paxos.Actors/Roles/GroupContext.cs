@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Roles;
 

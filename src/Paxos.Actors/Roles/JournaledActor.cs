@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
 using Paxos.Actors.Monitoring;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Roles;

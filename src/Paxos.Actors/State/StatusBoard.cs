@@ -4,6 +4,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.State;

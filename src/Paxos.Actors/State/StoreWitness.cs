@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.State;
 

@@ -2,7 +2,7 @@ using System.Collections;
 using System.Reflection;
 using System.Text;
 using System.Text.Json.Nodes;
-using Paxos.Actors.Registers.Json;
+using Paxos.Actors.Registers;
 
 namespace Paxos.Actors.StateMachines;
 

@@ -1,5 +1,4 @@
 using Paxos.Actors.Registers;
-using Paxos.Actors.Registers.Json;
 
 namespace Paxos.Actors.StateMachines;
 

@@ -8,6 +8,8 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Remoting;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Transport;
 

@@ -1,7 +1,8 @@
 using Akka.Dispatch;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Wire;
-using Paxos.Remoting;
+using Paxos.Remoting.Dispatch;
+using Paxos.Remoting.Wire;
 
 namespace Paxos.Actors.Transport;
 

@@ -4,6 +4,7 @@ using Akka.Remote;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Transport;
 

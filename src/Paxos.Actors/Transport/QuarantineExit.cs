@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Transport;
 

@@ -6,6 +6,8 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Protocol.Registers;
 using Paxos.Remoting;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Transport;
 

@@ -4,7 +4,7 @@ using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.Remoting;
+using Paxos.Remoting.Wire;
 
 namespace Paxos.Actors.Wire;
 

@@ -1,4 +1,5 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using MessageCase = Paxos.Actors.Wire.Proto.Envelope.MessageOneofCase;
 
 namespace Paxos.Actors.Wire;

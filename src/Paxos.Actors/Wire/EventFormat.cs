@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Wire;

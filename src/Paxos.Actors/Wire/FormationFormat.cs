@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Wire;

@@ -1,6 +1,7 @@
 using Akka.Event;
 using Paxos.Actors.Limits;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Wire;
 

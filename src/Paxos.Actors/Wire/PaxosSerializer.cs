@@ -4,7 +4,7 @@ using Akka.Serialization;
 using Google.Protobuf;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Settings;
-using Paxos.Remoting;
+using Paxos.Remoting.Wire;
 
 namespace Paxos.Actors.Wire;
 

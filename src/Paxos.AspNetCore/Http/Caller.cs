@@ -1,5 +1,5 @@
-using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Reception;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 

@@ -1,4 +1,4 @@
-namespace Paxos.Node;
+namespace Paxos.Node.Cli;
 
 internal static class ExitCode
 {

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 
 namespace Paxos.Node.Hosting;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Akka.Event;
+using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Hosting;
 

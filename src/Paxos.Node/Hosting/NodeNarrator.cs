@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Paxos.Actors.Monitoring;
-using Paxos.Node.Configuration;
 
 namespace Paxos.Node.Hosting;
 

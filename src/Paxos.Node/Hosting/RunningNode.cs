@@ -6,9 +6,9 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Users;
-using Paxos.Node.Configuration;
 using Paxos.Node.Http;
-using Paxos.Remoting;
+using Paxos.Node.Primitives;
+using Paxos.Remoting.Security;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Hosting;

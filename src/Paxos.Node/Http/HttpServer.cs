@@ -4,7 +4,8 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Paxos.Remoting;
+using Paxos.Node.Primitives;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Node.Http;
 

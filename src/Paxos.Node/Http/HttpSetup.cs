@@ -4,7 +4,9 @@ using Paxos.Actors.Members;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Users;
-using Paxos.Remoting;
+using Paxos.Node.Primitives;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Sockets;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Http;

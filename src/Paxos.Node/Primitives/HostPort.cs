@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Paxos.Actors.Settings;
 
-namespace Paxos.Node;
+namespace Paxos.Node.Primitives;
 
 internal readonly record struct HostPort(string Host, int Port)
 {

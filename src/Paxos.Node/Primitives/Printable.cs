@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Paxos.Node;
+namespace Paxos.Node.Primitives;
 
 /// <summary>Escapes the characters with which a user's text could forge a line or control a terminal.</summary>
 internal static class Printable

@@ -1,7 +1,6 @@
-using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Protocol.Members;
+namespace Paxos.Protocol.Groups;
 
 /// <summary>What a node knows of its groups. The members change in the first group, and the others follow it.</summary>
 internal interface IMembershipView

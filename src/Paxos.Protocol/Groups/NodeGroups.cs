@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 namespace Paxos.Protocol.Groups;
 
 /// <summary>The host starts the roles of a group, and its <see cref="GroupLife"/>.</summary>

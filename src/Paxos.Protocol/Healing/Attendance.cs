@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 namespace Paxos.Protocol.Healing;
 
 /// <summary>A node that asks to become a member.</summary>

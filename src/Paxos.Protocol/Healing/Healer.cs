@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Protocol.Healing;
 
@@ -7,7 +8,7 @@ namespace Paxos.Protocol.Healing;
 /// measure again. Only the leader acts.
 /// </summary>
 /// <remarks>
-/// A step is an ordinary change of the members, with all checks of <see cref="Members.MemberChanges"/> and of the leader. So a wrong
+/// A step is an ordinary change of the members, with all checks of <see cref="Groups.MemberChanges"/> and of the leader. So a wrong
 /// suspicion costs a copy of the data, and never an acknowledged write.
 /// <code>
 /// formation:         Hello of an applicant  ->  |        |  ->  MemberChanges:  HealingStep

@@ -191,7 +191,7 @@ internal sealed class HealingPlan
 /// <param name="Node">The node that is added, promoted, replaced or evicted.</param>
 internal sealed record HealingStep(NodeId Node, Configuration Next)
 {
-    /// <summary>Returns the next configuration, for <see cref="Members.MemberChanges.Change"/>.</summary>
+    /// <summary>Returns the next configuration, for <see cref="Groups.MemberChanges.Change"/>.</summary>
     /// <exception cref="ArgumentException">Another change came first, so the reason for this one may not hold any more.</exception>
     public Configuration After(Configuration current) =>
         current.Epoch + 1 == Next.Epoch ? Next : throw new ArgumentException("The members have changed meanwhile.");

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Protocol.Log;
 

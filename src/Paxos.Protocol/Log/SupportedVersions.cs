@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 namespace Paxos.Protocol.Log;
 
 /// <summary>Reads from the heartbeats which versions of a state machine the nodes support.</summary>

@@ -1,4 +1,4 @@
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>
 /// Decides whether an empty node joins a cluster or founds one (<c>paxos.auto-join</c>). One Hello from a member rules out founding for

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <param name="Boot">Identifies the process. Each start has another number.</param>
 internal readonly record struct HeardNode(NodeId Node, ulong Boot, EquatableArray<NodeId> Hears);

@@ -1,6 +1,6 @@
-using static Paxos.Protocol.RefusalText;
+using static Paxos.Protocol.Membership.RefusalText;
 
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 internal enum FormationState
 {

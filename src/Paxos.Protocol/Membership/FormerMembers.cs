@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>
 /// The members of earlier configurations. They still know the decisions of that time. If a node was replaced, its newest incarnation

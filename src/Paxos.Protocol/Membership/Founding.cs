@@ -1,6 +1,6 @@
-using static Paxos.Protocol.RefusalText;
+using static Paxos.Protocol.Membership.RefusalText;
 
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>
 /// Makes the founders agree on the genesis, which is the first configuration. The first voter builds it from the incarnations of all

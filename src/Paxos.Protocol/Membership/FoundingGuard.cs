@@ -1,4 +1,4 @@
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>Keeps an empty node from founding a cluster until each node that may belong to one has had the time to answer.</summary>
 /// <param name="discovers">True if addresses come from discovery. The time then counts only while discovery works.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>What a member says about its groups, apart from those of the registers.</summary>
 /// <param name="Hosted">The groups that the member hosts, sorted.</param>

@@ -1,4 +1,4 @@
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <param name="Journal">The number of events that the other node had durably written.</param>
 /// <param name="IsCountHidden">See <see cref="Hello.IsCountHidden"/>.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>What a heartbeat says about its sender's place.</summary>
 /// <param name="Hears">The nodes that the sender hears, each with the address that the node gives itself.</param>

@@ -1,4 +1,4 @@
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>A peer knows of more events or rows of this node than its data has.</summary>
 internal sealed record Shortfall(Member Witness, ulong Heard, ulong Has);

@@ -1,4 +1,4 @@
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>Follows the configurations of a cluster, from the one that adds this node to the one that removes it.</summary>
 internal sealed class KnownMembers(Member self)

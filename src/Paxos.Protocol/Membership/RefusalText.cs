@@ -1,4 +1,4 @@
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>Tells the operator why a node takes no part, and what to do.</summary>
 internal sealed class RefusalText(Identity self)

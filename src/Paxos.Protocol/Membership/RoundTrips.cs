@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Membership;
 
 /// <summary>Measures the distance to each peer by the heartbeats of the <see cref="FailureDetector"/>. Only speed depends on it.</summary>
 internal sealed class RoundTrips

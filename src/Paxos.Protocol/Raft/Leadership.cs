@@ -1,4 +1,5 @@
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Protocol.Raft;
 

@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Dispatch;
 
 /// <summary>Reduces the six kinds of timers in Akka's scheduler to one method.</summary>
 internal abstract class ActionScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log)

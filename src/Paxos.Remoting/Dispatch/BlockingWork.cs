@@ -1,6 +1,6 @@
 using Akka.Dispatch;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Dispatch;
 
 /// <summary>
 /// Runs actors that wait for a disk. While the disk is fast, they run at the end of the sender's <see cref="SameThreadQueue"/>, so no other

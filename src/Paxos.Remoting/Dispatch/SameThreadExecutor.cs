@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Configuration;
 using Akka.Dispatch;
+using Paxos.Remoting.Dispatch;
 
 namespace Paxos.Remoting;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Dispatch;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Dispatch;
 
 /// <summary>
 /// Runs the turns of actors one after the other on one thread. A turn is one run of an actor's mailbox. Its messages add turns to the same

@@ -1,4 +1,4 @@
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Dispatch;
 
 /// <summary>
 /// Breaks a <see cref="SameThreadQueue"/> if one of its turns takes too long, because a blocked actor must not delay the others.

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Paxos.Remoting.Dispatch;
 
 namespace Paxos.Remoting;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Dispatch;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Dispatch;
 
 /// <summary>
 /// Finds a thread for a turn that begins a <see cref="SameThreadQueue"/>. That is a thread of the pool, unless the app blocks all of them.

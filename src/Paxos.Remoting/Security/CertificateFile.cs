@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>A certificate with its private key.</summary>
 /// <param name="Others">The certificates that came with it. Some of them form its chain.</param>

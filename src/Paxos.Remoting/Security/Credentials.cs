@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Event;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>A certificate of this system, and the CAs that it trusts.</summary>
 internal sealed record TlsIdentity(OwnCertificate Own, Trust Trust)

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>
 /// On Linux, .NET reads all CAs of the machine when it builds its first chain, even one that trusts none of them. That takes about half a

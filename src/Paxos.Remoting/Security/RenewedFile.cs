@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using Akka.Configuration;
 using Akka.Event;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>
 /// A file or a directory with certificates. It is read again for each new connection, so a renewed certificate needs no restart. If the new

@@ -7,7 +7,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>
 /// The certificates of a server for clients, which are the same as between nodes. Each connection reads them again, so a renewed file needs

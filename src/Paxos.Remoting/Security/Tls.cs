@@ -6,8 +6,9 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Paxos.Remoting.Wire;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>Has the certificate of an actor system, and decides which certificates of other systems are accepted.</summary>
 internal sealed class Tls

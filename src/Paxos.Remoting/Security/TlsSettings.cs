@@ -4,7 +4,7 @@ using Akka.Configuration;
 using Akka.IO;
 using Akka.Remote.Transport.DotNetty;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>
 /// The settings of TLS. Akka.Remote's reference.conf documents those in akka.remote.dot-netty.tcp, and the reference.conf of Paxos.Actors

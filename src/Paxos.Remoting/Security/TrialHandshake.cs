@@ -4,7 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>
 /// Finds out whether peers would accept a certificate, with a TLS handshake in memory in which both sides use it. So the TLS library also

@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>Decides whether a chain of certificates leads to a trusted CA. An intermediate CA can be trusted without its root.</summary>
 /// <param name="authorities">Empty: the CAs of the operating system.</param>

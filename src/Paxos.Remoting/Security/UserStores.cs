@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Security;
 
 /// <summary>
 /// On Linux, .NET reads the user's certificate stores for each chain, and throws if the user has no home directory, as in a container.

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// Closes the connections that Akka.Remote has opened and forgotten. If a restarted peer connects while this system is connecting to it,

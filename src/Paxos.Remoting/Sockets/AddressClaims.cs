@@ -1,7 +1,8 @@
 using System.Security.Authentication;
 using Akka.Actor;
+using Paxos.Remoting.Wire;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// Keeps a stale process from speaking with the address of a live one. Akka.Remote would take it for a restart, and quarantine the live

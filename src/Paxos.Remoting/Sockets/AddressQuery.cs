@@ -6,7 +6,7 @@ using Akka.Remote;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <param name="Own">The address that the system gives itself, as HOST:PORT. Null: <paramref name="Problem"/> says why it is unknown.</param>
 internal sealed record AddressAnswer(string? Own, string? Problem, bool IsSelf = false)

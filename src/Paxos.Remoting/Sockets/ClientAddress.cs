@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// Keeps the port of a client on loopback, unless its app configures remoting itself. Members answer on the client's own connection, but

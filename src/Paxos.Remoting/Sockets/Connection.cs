@@ -5,8 +5,10 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using Paxos.Remoting.Dispatch;
+using Paxos.Remoting.Wire;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// A connection to another actor system. One thread receives messages, runs the actors, and sends their answers, so no other thread needs

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// Limits the connections to a port, in all and from each address. The addresses of other nodes do not count as clients. So clients can

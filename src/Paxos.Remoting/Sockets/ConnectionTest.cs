@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>Tests whether an address accepts connections, without log lines of Akka.Remote.</summary>
 internal static class ConnectionTest

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Akka.Actor;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>How a process tests connections. A simulation has its own.</summary>
 /// <param name="Time">Measures the pauses between tests.</param>

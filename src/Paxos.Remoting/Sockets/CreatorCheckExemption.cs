@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using Akka.Serialization;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// Lets the actors of Akka.Remote's connections pass the check of <c>akka.actor.serialize-creators</c>. Akka does not mark their props as

@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Google.Protobuf;
+using Paxos.Remoting.Wire;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>Finds the frames in the received bytes. A frame is its length in four bytes, little-endian, and then its bytes.</summary>
 internal sealed class FrameInput(long maxFrameBytes)

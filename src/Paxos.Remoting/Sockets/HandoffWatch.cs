@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Remote;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// Ensures that a connection that Akka.Remote has stopped reading does not outlive the connection that it reads instead. When a second

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>Akka.Remote refuses all messages between this actor system and a running one.</summary>
 /// <param name="IsByPeer">True if the other system refuses this one. False if this system refuses the other one, or both do.</param>

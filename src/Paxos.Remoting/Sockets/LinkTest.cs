@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 internal enum LinkFinding
 {

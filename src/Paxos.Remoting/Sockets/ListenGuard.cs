@@ -2,7 +2,7 @@ using System.Runtime.ExceptionServices;
 using Akka.Actor;
 using Akka.Actor.Setup;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// Keeps the port closed in an actor system whose start is about to fail. Akka.NET starts remoting before the extensions, so the extension

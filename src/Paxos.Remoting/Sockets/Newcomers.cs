@@ -1,4 +1,4 @@
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// The incoming connections that have begun the TLS handshake or a first message, but have not finished it. Each has a thread, so there is a

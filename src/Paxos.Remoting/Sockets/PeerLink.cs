@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// Sends messages to an actor in another actor system. If that system is down, Akka.Remote would log several lines for almost every

@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 internal sealed class PeerLinks
 {

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>The open connections of each port of an actor system, and what its limits have refused. The metrics report them.</summary>
 internal sealed class PortCounts

@@ -1,6 +1,6 @@
 using Akka.Configuration;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>The limits of the port for other systems. The reference.conf of Paxos.Actors documents them in paxos.limits.nodes.</summary>
 internal sealed class PortLimits(Config all)

@@ -2,8 +2,9 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
+using Paxos.Remoting.Security;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>In the event stream: the connection of a bypass has ended, so its last messages may be lost.</summary>
 internal sealed record BypassEnded(Address Peer) : INoSerializationVerificationNeeded;

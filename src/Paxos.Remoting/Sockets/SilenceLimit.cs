@@ -1,7 +1,8 @@
 using System.Net.Sockets;
 using Akka.Actor;
+using Paxos.Remoting.Wire;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// Ends a connection of Paxos if nothing arrives on it. After lost packets, TCP would retransmit ever more rarely, so a new connection heals

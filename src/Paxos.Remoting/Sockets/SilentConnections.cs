@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>The incoming connections that have sent nothing yet. They need no thread. Only one thread may use this class.</summary>
 internal sealed class SilentConnections(Socket server, TimeSpan patience) : IDisposable

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>
 /// The encrypted bytes of a connection, between <see cref="System.Net.Security.SslStream"/> and a socket that does not block. Writing only

@@ -8,6 +8,9 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Transport;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Sockets;
+using Paxos.Remoting.Wire;
 
 namespace Paxos.Remoting;
 

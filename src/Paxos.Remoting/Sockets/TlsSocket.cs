@@ -2,8 +2,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Wire;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>Encrypts and decrypts the bytes of one connection. Sending never blocks. Receiving blocks until there are bytes.</summary>
 internal sealed class TlsSocket : IDisposable

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Configuration;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Sockets;
 
 /// <summary>The settings in akka.remote.dot-netty.tcp. Akka.Remote's reference.conf documents them.</summary>
 internal sealed class TransportSettings

@@ -5,7 +5,7 @@ using Akka.Actor;
 using Akka.Serialization;
 using Google.Protobuf;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Wire;
 
 /// <summary>
 /// Sends large byte strings without copying them. Akka.Remote copies each message four times. So a serializer attaches its large bytes

@@ -3,8 +3,9 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Google.Protobuf;
+using Paxos.Remoting.Sockets;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Wire;
 
 /// <summary>
 /// Stores large incoming messages, because Akka.Remote would copy each one several times. A connection detaches the

@@ -3,7 +3,7 @@ using System.Security.Authentication;
 using System.Text;
 using Google.Protobuf;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Wire;
 
 /// <summary>Finds the message in a frame of Akka.Remote (its WireFormats.proto), and applies a rule to it.</summary>
 internal static class MessageGuard

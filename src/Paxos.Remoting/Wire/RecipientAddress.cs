@@ -2,7 +2,7 @@ using Akka.Actor;
 using Google.Protobuf;
 using Paxos.Remoting.Proto;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Wire;
 
 /// <summary>
 /// Corrects the spelling of this system's address in received messages. Other systems may write localhost for 127.0.0.1, or akka.tcp for

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Wire;
 
 /// <summary>The place of a field in a Protocol Buffers message.</summary>
 /// <param name="LengthAt">The position of the length. Without a length, it is the same as <paramref name="ContentAt"/>.</param>

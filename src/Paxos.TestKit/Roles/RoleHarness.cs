@@ -8,7 +8,7 @@ using Paxos.Actors.SingleDecree;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.TestKit.Roles;

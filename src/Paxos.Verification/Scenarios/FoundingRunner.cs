@@ -1,4 +1,5 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Scenarios;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Simulation;

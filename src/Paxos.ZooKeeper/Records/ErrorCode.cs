@@ -1,4 +1,4 @@
-namespace Paxos.ZooKeeper;
+namespace Paxos.ZooKeeper.Records;
 
 /// <summary>The errors of ZooKeeper's client protocol.</summary>
 internal enum ErrorCode

@@ -1,4 +1,4 @@
-namespace Paxos.ZooKeeper;
+namespace Paxos.ZooKeeper.Records;
 
 internal enum RequestType
 {

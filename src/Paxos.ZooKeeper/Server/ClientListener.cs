@@ -7,6 +7,8 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Remoting;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Sockets;
 using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.ZooKeeper.Server;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using Paxos.Remoting;
+using Paxos.Remoting.Security;
 
 namespace Paxos.ZooKeeper.Server;
 

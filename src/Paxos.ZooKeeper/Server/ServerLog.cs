@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Event;
 using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.ZooKeeper.Server;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using Akka.Dispatch;
-using Paxos.Remoting;
+using Paxos.Remoting.Dispatch;
 
 namespace Paxos.ZooKeeper.Server;
 

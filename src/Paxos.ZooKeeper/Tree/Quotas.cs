@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Paxos.ZooKeeper.Records;
 
 namespace Paxos.ZooKeeper.Tree;
 

@@ -1,4 +1,4 @@
-namespace Paxos.ZooKeeper;
+namespace Paxos.ZooKeeper.Tree;
 
 /// <summary>A dictionary with a set of items for each key. A key without items is not in the dictionary.</summary>
 internal static class SetsByKey

@@ -2,7 +2,8 @@
 # Runs mutation tests of Paxos.Protocol with Stryker, see tests/Mutation/Stryker/README.md. Each part takes about half an hour.
 # usage: run.sh [--quick] [PART...]
 #        run.sh --again REPORT...
-#   PART     a folder or file in src/Paxos.Protocol, such as SingleDecree or MultiPaxos/Acceptor.cs. Default: all parts.
+#   PART     a folder or file in src/Paxos.Protocol, such as SingleDecree or MultiPaxos/Acceptor.cs. "." stands for the files
+#            at the top. Default: all parts.
 #   --quick  skips the slow tests. Use --again for the mutants that only these tests detect.
 #   --again  runs all tests, but only for the lines with survivors or timeouts in the reports. The score includes the old reports.
 # Exits with 1 if the score is below 95 %. score.py can combine the reports in TestResults.
@@ -18,7 +19,8 @@ fail() {
 
 files() { # PART: prints its files, relative to the project folder
   local part=${1%/}
-  if [[ -d $source/$part ]]; then (cd "$source" && find "$part" -name '*.cs' | sort)
+  if [[ $part == . ]]; then (cd "$source" && printf '%s\n' *.cs)
+  elif [[ -d $source/$part ]]; then (cd "$source" && find "$part" -name '*.cs' | sort)
   elif [[ -f $source/$part ]]; then echo "$part"
   else fail "src/Paxos.Protocol/$part does not exist."; fi
 }
@@ -60,11 +62,12 @@ if [[ ${1:-} == --again ]]; then
   mutate "again-$(date -u +%H%M%S)" "${patterns[@]}"
 else
   parts=("$@")
-  ((${#parts[@]})) || parts=(SingleDecree MultiPaxos Log Membership Groups Registers Primitives)
+  ((${#parts[@]})) || parts=(SingleDecree MultiPaxos Log Membership Groups Registers .)
   for part in "${parts[@]}"; do files "$part" >/dev/null; done
   (cd "$here" && dotnet tool restore)
   for part in "${parts[@]}"; do
     name=${part%/} name=${name//\//-} name=${name%.cs}
+    [[ $name != . ]] || name=top
     mapfile -t patterns < <(files "$part" | sed 's,^,**/,')
     mutate "$name" "${patterns[@]}"
   done

@@ -1,6 +1,7 @@
 using Akka.Configuration;
-using Paxos.Node.Commands;
-using Paxos.Node.Configuration;
+using Paxos.Node.Cli;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests;
 

@@ -1,4 +1,5 @@
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Http;
 
 namespace Paxos.Node.Tests;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.IO.Compression;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Compatibility;
 using Paxos.Node.Tests.Http;
 

@@ -1,8 +1,7 @@
 using System.Text.Json;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.Node.Bench;
-using Paxos.Node.Client;
+using Paxos.Node.Cli;
 using Paxos.Node.Tests.Http;
 using Paxos.Node.Tests.Processes;
 

@@ -1,4 +1,4 @@
-using Paxos.Node.Commands;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests;
 

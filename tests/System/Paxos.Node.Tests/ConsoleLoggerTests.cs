@@ -1,6 +1,6 @@
 using Akka.Event;
 using Paxos.Actors;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 using Paxos.Node.Hosting;
 
 namespace Paxos.Node.Tests;

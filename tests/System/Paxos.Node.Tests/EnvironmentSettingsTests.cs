@@ -1,4 +1,5 @@
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests;
 

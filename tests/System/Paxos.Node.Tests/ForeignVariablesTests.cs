@@ -1,5 +1,5 @@
 using System.Collections;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
 
 namespace Paxos.Node.Tests;
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Paxos.Fuzzing;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests;
 

@@ -1,4 +1,5 @@
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Tests;

@@ -9,8 +9,9 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
-using Paxos.Node.Configuration;
-using Paxos.Remoting;
+using Paxos.Node.Hosting;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Sockets;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Tests;

@@ -1,5 +1,5 @@
 using Paxos.Actors.Monitoring;
-using Paxos.Node.Client;
+using Paxos.Node.Cli;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Tests;

@@ -1,6 +1,7 @@
 using System.Text;
 using Paxos.Actors.Storage;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 

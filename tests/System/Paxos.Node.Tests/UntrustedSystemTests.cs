@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Paxos.Actors;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
 
 namespace Paxos.Node.Tests;
 

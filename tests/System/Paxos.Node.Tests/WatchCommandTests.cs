@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Paxos.Actors.Exceptions;
-using Paxos.Node.Client;
+using Paxos.Node.Cli;
 using Paxos.Node.Tests.Http;
 using Paxos.Node.Tests.Processes;
 

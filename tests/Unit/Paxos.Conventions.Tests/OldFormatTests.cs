@@ -9,7 +9,7 @@ public sealed class OldFormatTests
     private const string Replay = "Paxos.Protocol/Log/Replica/";
 
     // It decodes the configurations in old entries.
-    private const string Configuration = "Paxos.Protocol/Membership/Configuration.cs";
+    private const string Configuration = "Paxos.Protocol/Configuration.cs";
 
     // The simulators write old data, in order to test the migrations and the replay.
     private static readonly Dictionary<string, string> Code = Directory
@@ -25,7 +25,7 @@ public sealed class OldFormatTests
             // These two provide the settings with which old entries replay.
             @"\bEntryRules\b",
             "new EntryRules(rules).StateHasQuota",
-            [Replay, "Paxos.Actors/Storage/DataDirectory/AssumedSettingsFile.cs", "Paxos.Actors/Offline/NewCluster.cs"]
+            [Replay, "Paxos.Actors/Storage/DataDirectory/AssumedSettingsFile.cs", "Paxos.Actors/NewCluster.cs"]
         },
         { @"\b\w*[rR]ules(\.Number)?\s*(is |:)?\s*[<>]=?\s*[1-9]", "if (board.Rules >= 5)", [] },
         { @"\bconst \w+ \w*Rules\w* =", "const ulong FirstRulesWithSegments = 5;", [Replay, Configuration] },
@@ -39,8 +39,8 @@ public sealed class OldFormatTests
             "if (group.Configuration.HasStore)",
             [
                 Migrations, "Paxos.Actors/Wire/", Configuration, "Paxos.Protocol/SingleDecree/Epochs.cs",
-                "Paxos.Protocol/SingleDecree/VoteGate.cs", "Paxos.Actors/Runtime/SingleDecree/EpochsActor.cs",
-                "Paxos.Actors/Runtime/SingleDecree/DecisionRouter.cs", "Paxos.Actors/Runtime/SingleDecree/RoleSupervisor.cs",
+                "Paxos.Protocol/SingleDecree/VoteGate.cs", "Paxos.Actors/SingleDecree/EpochsActor.cs",
+                "Paxos.Actors/SingleDecree/DecisionRouter.cs", "Paxos.Actors/SingleDecree/RoleSupervisor.cs",
                 "Paxos.Actors/Storage/DataDirectory/",
             ]
         },

@@ -1,4 +1,5 @@
 using Paxos.Protocol.Groups;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Protocol.Tests;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Protocol.Tests;
 

@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 namespace Paxos.Protocol.Tests;
 
 /// <summary>A node that forms a cluster. A crash clears its memory, but not its data directory.</summary>

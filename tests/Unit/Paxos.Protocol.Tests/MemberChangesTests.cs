@@ -1,6 +1,5 @@
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
-using Paxos.Protocol.Members;
 
 namespace Paxos.Protocol.Tests;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Reports;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;

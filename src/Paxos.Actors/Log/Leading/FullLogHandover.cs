@@ -1,6 +1,6 @@
 using Akka.Event;
-using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Log;
 

@@ -3,6 +3,7 @@ using Akka.Event;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;

@@ -4,6 +4,7 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Paxos.Actors.Monitoring;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 

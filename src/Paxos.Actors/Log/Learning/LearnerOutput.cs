@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.State;
-using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Log;
 

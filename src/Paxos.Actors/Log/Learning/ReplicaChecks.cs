@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Log;
 

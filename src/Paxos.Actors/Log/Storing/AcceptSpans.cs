@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 
 namespace Paxos.Actors.Log;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Akka.Event;
 using Paxos.Actors.Monitoring;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Reflection;
-using static Paxos.Actors.Registers.Json.StateMember;
+using static Paxos.Actors.Registers.StateMember;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>Tells from declarations whether data can change.</summary>
 /// <remarks>It checks the types and modifiers of private fields, and looks up none by name.</remarks>

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>
 /// A three-way merge of JSON. "Stored" is the register's text, "before" is what the type writes for that text, and "after" is what it

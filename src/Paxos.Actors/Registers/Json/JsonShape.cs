@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>The contract of a type in <see cref="RegisterJson"/>, indexed so that <see cref="NameCheck"/> allocates nothing.</summary>
 internal sealed class JsonShape

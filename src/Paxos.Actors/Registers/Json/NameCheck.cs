@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>Refuses a text whose names leave its meaning open: a repeated name, or an unknown name beside a missing parameter.</summary>
 /// <remarks>

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>Finds the parts of a type that JSON cannot read. It asks the contract of System.Text.Json, and lists no types.</summary>
 internal sealed class ReadCheck(JsonSerializerOptions options)

@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>A field or a property that holds a part of a value, whether JSON writes it or not.</summary>
 /// <param name="IsStored">False: a property with a getter of its own, which may compute its value.</param>

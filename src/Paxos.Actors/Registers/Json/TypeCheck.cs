@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>Finds a part of a type that JSON would lose, without having a value of it.</summary>
 /// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>

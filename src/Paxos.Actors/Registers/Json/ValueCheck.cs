@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>Compares a value with the copy that JSON has made of it. Types with a converter are trusted, except strings.</summary>
 /// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>

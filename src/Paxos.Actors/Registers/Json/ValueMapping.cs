@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers.Json;
+namespace Paxos.Actors.Registers;
 
 /// <summary>Says how the serializer maps one JSON value to its type.</summary>
 /// <param name="Info">Null: a converter reads the value, so nothing is known of its parts.</param>

@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Paxos.Actors.Registers;
-using Paxos.Actors.Registers.Json;
 
 namespace Paxos.Actors.StateMachines;
 

@@ -1,5 +1,5 @@
 using System.Data.Common;
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using static Paxos.Actors.Storage.JournalQuestion;
 
 namespace Paxos.Actors.Storage;

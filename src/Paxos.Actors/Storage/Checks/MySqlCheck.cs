@@ -2,7 +2,7 @@ using System.Data.Common;
 using System.IO.Hashing;
 using System.Text;
 using Paxos.Actors.Platforms;
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using static Paxos.Actors.Storage.JournalQuestion;
 
 namespace Paxos.Actors.Storage;

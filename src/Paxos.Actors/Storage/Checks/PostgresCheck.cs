@@ -5,7 +5,7 @@ using System.Text;
 using LinqToDB.Data;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using static Paxos.Actors.Storage.JournalQuestion;
 
 namespace Paxos.Actors.Storage;

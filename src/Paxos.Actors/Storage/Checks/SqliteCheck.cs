@@ -1,6 +1,6 @@
 using System.Data.Common;
 using Microsoft.Data.Sqlite;
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using SQLitePCL;
 using static Paxos.Actors.Storage.JournalQuestion;
 

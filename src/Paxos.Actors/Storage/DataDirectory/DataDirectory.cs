@@ -3,6 +3,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Storage;

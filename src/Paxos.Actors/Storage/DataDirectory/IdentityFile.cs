@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Storage;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using static Paxos.Actors.Storage.StorageFault;
 
 namespace Paxos.Actors.Storage;

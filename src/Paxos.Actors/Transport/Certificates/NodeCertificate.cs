@@ -4,7 +4,7 @@ using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
-using Paxos.Remoting;
+using Paxos.Remoting.Security;
 
 namespace Paxos.Actors.Transport;
 

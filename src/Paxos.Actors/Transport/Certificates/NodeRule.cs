@@ -2,7 +2,8 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
-using Paxos.Remoting;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Wire;
 
 namespace Paxos.Actors.Transport;
 

@@ -1,6 +1,6 @@
 using Paxos.Actors.Storage;
 
-namespace Paxos.Node.Backups;
+namespace Paxos.Node.Cli;
 
 /// <summary>Says which user needs which right after a restore was denied access.</summary>
 internal static class AccessHints

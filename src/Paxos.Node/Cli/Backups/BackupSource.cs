@@ -1,7 +1,8 @@
 using Paxos.Actors.Backups;
 using Paxos.Actors.Storage;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Backups;
+namespace Paxos.Node.Cli;
 
 /// <summary>Opens the backup of a restore. It is checked before it is used, so a pipe is copied to a temporary file.</summary>
 internal static class BackupSource

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using Paxos.Actors.Storage;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Backups;
+namespace Paxos.Node.Cli;
 
 /// <summary>Saves a backup under a name. At any moment, the name has its earlier content or a whole backup.</summary>
 internal sealed class FileTarget : IBackupTarget

@@ -1,4 +1,4 @@
-namespace Paxos.Node.Backups;
+namespace Paxos.Node.Cli;
 
 /// <summary>The destination of a backup. It gets no byte until a whole backup is checked. Disposal deletes the draft.</summary>
 internal interface IBackupTarget : IDisposable

@@ -1,6 +1,7 @@
 using Paxos.Actors.Storage;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Backups;
+namespace Paxos.Node.Cli;
 
 /// <summary>Creates a temporary file that others cannot open, and that ends with the process, even if that is killed.</summary>
 internal static class NamelessFile

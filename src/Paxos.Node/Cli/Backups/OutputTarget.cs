@@ -1,6 +1,7 @@
 using Paxos.Actors.Storage;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Backups;
+namespace Paxos.Node.Cli;
 
 /// <summary>The reader of the standard output has ended early.</summary>
 internal sealed class ClosedPipeException(Exception cause) : IOException("the reader has closed the pipe before the end.", cause);

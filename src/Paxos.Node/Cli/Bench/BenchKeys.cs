@@ -1,7 +1,7 @@
 using System.Globalization;
 using Paxos.Actors.Registers;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 internal sealed class BenchKeys
 {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 /// <summary>The result of a run. Latencies are in milliseconds and include only successful operations.</summary>
 /// <param name="Total">Includes <paramref name="Failed"/>.</param>

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 /// <summary>The values that a run writes. A watched value begins with the run's number and the start time of its write.</summary>
 internal sealed class BenchValues

@@ -1,6 +1,7 @@
 using System.Diagnostics;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 /// <summary>Keeps watches open while a run writes, and measures how late their events arrive.</summary>
 internal sealed class BenchWatches(IBenchTarget target, IReadOnlyList<Uri> endpoints, IWriteOperation operation, BenchKeys keys, BenchValues values, int count)

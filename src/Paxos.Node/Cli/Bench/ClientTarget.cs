@@ -2,9 +2,9 @@ using System.Text;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 /// <summary>Sends operations over Akka.Remote, like an app. All clients of the process share one <see cref="PaxosClient"/>.</summary>
 internal sealed class ClientTarget(IEnumerable<string> contacts, string app = "") : IBenchTarget

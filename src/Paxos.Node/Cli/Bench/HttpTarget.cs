@@ -1,8 +1,7 @@
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
 using Paxos.Node.Http;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 /// <summary>Sends each operation as an HTTP request. Each client and each watch has its own connection.</summary>
 internal sealed class HttpTarget(NodeClient node) : IBenchTarget

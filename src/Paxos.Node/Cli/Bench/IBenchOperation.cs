@@ -1,8 +1,7 @@
 using System.Globalization;
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 /// <summary>One operation of one client.</summary>
 /// <param name="Endpoint">The node that this client always uses.</param>

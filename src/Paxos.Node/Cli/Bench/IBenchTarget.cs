@@ -1,7 +1,6 @@
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 internal interface IBenchTarget : IAsyncDisposable
 {

@@ -1,6 +1,6 @@
 using HdrHistogram;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 /// <param name="maxTicks">Higher latencies count as this one. In ticks of 100 ns.</param>
 internal sealed class Latencies(long maxTicks)

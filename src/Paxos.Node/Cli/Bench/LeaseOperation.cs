@@ -1,7 +1,6 @@
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 /// <summary>
 /// Renews leases. A lease is a register with a time to live. Each client writes its own, on the condition that the register still has the

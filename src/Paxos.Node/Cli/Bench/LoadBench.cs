@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Bench;
+namespace Paxos.Node.Cli;
 
 /// <summary>
 /// Runs clients that wait for each answer. With a rate, each operation has a planned start, and its latency counts from there. So the

@@ -3,9 +3,10 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Certificates;
+namespace Paxos.Node.Cli;
 
 /// <summary>A node or a client that gets a certificate.</summary>
 /// <param name="Hosts">The names and addresses of the node's machine. Empty: it is a client.</param>

@@ -3,7 +3,7 @@ using Paxos.Actors;
 using Paxos.Node.Http;
 using Paxos.ZooKeeper.Apache;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>The answer of one node to a request, or the reason why there is none.</summary>
 internal abstract record Answer

@@ -1,7 +1,7 @@
 using Paxos.Actors;
 using Paxos.Actors.State;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>Gets a backup from the first node that can make one. If none can, it asks for the last copy of a node without files.</summary>
 internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints)

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Paxos.Actors;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>Reaches a cluster over Akka.Remote, like an app that is not a member.</summary>
 internal sealed class ClientSystem : IAsyncDisposable

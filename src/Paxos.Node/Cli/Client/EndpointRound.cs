@@ -1,4 +1,4 @@
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>The outcome of a request to several endpoints.</summary>
 /// <param name="Answer">Null: no node settled the request.</param>

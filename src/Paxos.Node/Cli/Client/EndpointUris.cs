@@ -1,4 +1,4 @@
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>The endpoint of a <c>paxos node</c> has no path. That of an app has the path at which the app has mapped the routes.</summary>
 internal static class EndpointUris

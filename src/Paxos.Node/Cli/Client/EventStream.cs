@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>A server-sent event or a comment.</summary>
 internal readonly record struct StreamItem(ulong? Id, string Event, string Data, string? Comment);

@@ -1,4 +1,4 @@
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>Describes the self-healing of a cluster for a terminal.</summary>
 internal static class HealingText

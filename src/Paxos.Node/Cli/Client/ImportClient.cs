@@ -6,7 +6,7 @@ using Paxos.ZooKeeper.Apache;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>Sends a tree to the cluster in parts. Each part can be sent again, because the cluster applies it once.</summary>
 internal sealed class ImportClient(NodeClient node, IReadOnlyList<Uri> endpoints)

@@ -1,4 +1,4 @@
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>Waits until a node that was added or replaced has caught up, has got its vote, and that change has settled.</summary>
 internal sealed class JoinWatch(NodeClient node, IReadOnlyList<Uri> endpoints, string id, uint epoch, TimeProvider time)

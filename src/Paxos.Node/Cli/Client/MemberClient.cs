@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>
 /// Asks nodes to found the cluster, or to change the members or the leader. After an unknown outcome, no other node is asked.

@@ -5,11 +5,12 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
 using Paxos.Node.Http;
-using Paxos.Remoting;
+using Paxos.Node.Primitives;
+using Paxos.Remoting.Security;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 internal sealed class NodeClient : IDisposable
 {

@@ -5,7 +5,7 @@ using Paxos.Actors.Registers;
 using Paxos.Node.Http;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 internal sealed class RegisterClient(NodeClient node)
 {

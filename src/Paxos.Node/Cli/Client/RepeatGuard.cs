@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Paxos.Node.Http;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>Adds the <see cref="RepeatHeaders"/> to each request with an idempotency key, so that it is applied at most once.</summary>
 internal sealed class RepeatGuard

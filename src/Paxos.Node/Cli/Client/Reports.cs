@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 internal sealed record DecideReport(string Name, string Value, bool Mine, string Endpoint);
 

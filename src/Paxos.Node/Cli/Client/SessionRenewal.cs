@@ -1,6 +1,6 @@
 using Paxos.Node.Http;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>
 /// Renews one session. A node that is cut off may take longer to say so than the session lasts. So the next node gets the renewal too if an

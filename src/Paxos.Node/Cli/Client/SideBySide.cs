@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>Asks all endpoints at the same time, so that a node that hangs does not delay a command for long.</summary>
 internal static class SideBySide

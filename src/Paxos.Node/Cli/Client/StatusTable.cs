@@ -1,7 +1,7 @@
 using System.Globalization;
 using Paxos.Actors.Leases;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>
 /// Prints the status of the nodes as a table with a line for each group, and their problems below. The group of the leases has a line only if

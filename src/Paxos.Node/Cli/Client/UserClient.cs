@@ -2,7 +2,7 @@ using System.Net;
 using Paxos.Actors.Users;
 using Paxos.Node.Http;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>Lists the users, or makes one change. Each request can be repeated at another node.</summary>
 internal sealed class UserClient(NodeClient node)

@@ -1,4 +1,4 @@
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>
 /// Watches registers. If a stream ends or becomes silent, the watch resumes at the next node. It neither loses nor repeats events.

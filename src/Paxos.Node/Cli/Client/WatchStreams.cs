@@ -4,7 +4,7 @@ using System.Text.Json;
 using Paxos.Actors.Registers;
 using Paxos.Node.Http;
 
-namespace Paxos.Node.Client;
+namespace Paxos.Node.Cli;
 
 /// <summary>
 /// Reads the streams of one watch, each from the position at which the last one ended. A node makes and honors the positions. A node of

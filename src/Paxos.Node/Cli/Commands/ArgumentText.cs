@@ -1,7 +1,8 @@
 using System.Text;
 using Paxos.Actors.Decisions;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>Checks names and values before any request is sent.</summary>
 internal static class ArgumentText

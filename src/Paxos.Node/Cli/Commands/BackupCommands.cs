@@ -7,11 +7,10 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
-using Paxos.Node.Backups;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos backup</c> and <c>paxos restore</c></summary>
 internal static class BackupCommands

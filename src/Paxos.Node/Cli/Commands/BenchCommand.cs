@@ -3,10 +3,9 @@ using System.Reflection.PortableExecutable;
 using System.Text.Json;
 using Paxos.Actors;
 using Paxos.Actors.Registers;
-using Paxos.Node.Bench;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos bench</c></summary>
 internal static class BenchCommand

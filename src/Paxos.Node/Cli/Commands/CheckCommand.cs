@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 using Paxos.Verification.ModelChecking;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos check</c></summary>
 internal static class CheckCommand

@@ -2,10 +2,10 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using Paxos.Actors.Settings;
-using Paxos.Node.Client;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <param name="Token">The token of the user. Null: there is none.</param>
 internal sealed record ClientRun(

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using Paxos.AspNetCore;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>The options of all commands that ask a cluster. Each has an environment variable, which the option overrides.</summary>
 internal sealed class ClientOptions

@@ -1,6 +1,7 @@
 using System.CommandLine;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 internal static class CommandLine
 {

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos completion SHELL</c>. The scripts ask the CLI itself, so they stay right after an upgrade.</summary>
 internal static class CompletionCommand

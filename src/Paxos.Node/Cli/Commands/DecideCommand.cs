@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
 using Paxos.Actors;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos decide NAME VALUE</c></summary>
 internal static class DecideCommand

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos delete --prefix P --dry-run</c>. It only reads, because a node of 0.4.0 has no dry run of a delete.</summary>
 internal static class DeletePreview

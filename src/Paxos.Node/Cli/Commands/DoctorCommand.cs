@@ -6,10 +6,10 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos doctor</c></summary>
 internal static class DoctorCommand

@@ -2,10 +2,10 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos get KEY</c>, <c>paxos get --prefix P</c></summary>
 internal static class GetCommand

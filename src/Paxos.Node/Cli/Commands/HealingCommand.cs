@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos healing [pause|resume]</c></summary>
 internal static class HealingCommand

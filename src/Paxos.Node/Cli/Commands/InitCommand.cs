@@ -1,8 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
-using Paxos.Node.Client;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos init</c></summary>
 internal static class InitCommand

@@ -2,8 +2,9 @@ using System.CommandLine;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos journal</c></summary>
 internal static class JournalCommand

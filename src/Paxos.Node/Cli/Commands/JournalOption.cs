@@ -2,9 +2,10 @@ using System.CommandLine;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>The option --config of the offline commands, which finds a node's journal in a database.</summary>
 internal sealed class JournalOption(string description)

@@ -1,10 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Serialization.Metadata;
 using Paxos.Coordination;
-using Paxos.Node.Client;
 using Paxos.Node.Http;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos list decisions|locks|leases|elections|sessions</c></summary>
 internal static class ListCommand

@@ -4,10 +4,9 @@ using System.Runtime.InteropServices;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Coordination;
-using Paxos.Node.Client;
-using Paxos.Node.Locks;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos lock NAME COMMAND</c></summary>
 internal static class LockCommand

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
-using Paxos.Node.Client;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos members [add|remove|promote|replace]</c> and <c>paxos leader transfer</c></summary>
 internal static class MembersCommand

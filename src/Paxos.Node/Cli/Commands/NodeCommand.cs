@@ -1,9 +1,8 @@
 using System.CommandLine;
 using Microsoft.Extensions.Hosting.Systemd;
-using Paxos.Node.Configuration;
 using Paxos.Node.Hosting;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos node</c></summary>
 internal static class NodeCommand

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 internal static class RareEventTable
 {

@@ -3,9 +3,10 @@ using System.Globalization;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Storage;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos recover</c></summary>
 internal static class RecoverCommand

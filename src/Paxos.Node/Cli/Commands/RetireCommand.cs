@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Paxos.Node.Client;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos retire PREFIX --below NAME</c></summary>
 internal static class RetireCommand

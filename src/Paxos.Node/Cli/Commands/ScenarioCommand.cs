@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 using Paxos.Verification.Rendering;
 using Paxos.Verification.Scenarios;
 using Command = System.CommandLine.Command;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos scenario [NAME|FILE] [--protocol NAME] [--svg FILE]</c> and <c>paxos scenario --mistake [NAME] [--svg FILE]</c></summary>
 internal static class ScenarioCommand

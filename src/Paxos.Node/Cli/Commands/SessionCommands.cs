@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
-using Paxos.Node.Client;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos session open|renew|close|list</c></summary>
 internal static class SessionCommands

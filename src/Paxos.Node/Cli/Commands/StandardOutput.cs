@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>Notices that nobody reads the standard output any more, as in <c>paxos watch | head</c>. .NET ignores writes to a closed pipe.</summary>
 internal sealed class StandardOutput

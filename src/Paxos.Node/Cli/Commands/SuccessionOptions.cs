@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>The options that <c>paxos restore</c> and <c>paxos recover</c> share.</summary>
 internal sealed class SuccessionOptions

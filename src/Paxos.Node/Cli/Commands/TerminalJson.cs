@@ -1,9 +1,7 @@
 using System.Text.Json.Serialization;
-using Paxos.Node.Bench;
-using Paxos.Node.Client;
 using Paxos.Node.Http;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 [JsonSerializable(typeof(DecideReport))]
 [JsonSerializable(typeof(WaitReport))]

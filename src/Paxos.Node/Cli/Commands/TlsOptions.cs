@@ -1,7 +1,8 @@
 using System.CommandLine;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>The options that name the certificates for TLS.</summary>
 internal sealed class TlsOptions(bool hasVariables = false)

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 using Paxos.Verification.Simulation;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos torture</c></summary>
 internal static class TortureCommand

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos txn FILE</c></summary>
 internal static class TransactionCommand

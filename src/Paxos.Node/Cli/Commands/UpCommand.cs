@@ -1,9 +1,7 @@
 using System.CommandLine;
-using Paxos.Node.Configuration;
 using Paxos.Node.Hosting;
-using Paxos.Node.Local;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos up</c></summary>
 internal static class UpCommand

@@ -3,10 +3,10 @@ using System.Text;
 using System.Text.Json;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Users;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos users add|set|list|remove</c></summary>
 internal static class UsersCommand

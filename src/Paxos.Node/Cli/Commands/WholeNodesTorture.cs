@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Paxos.Actors.Storage;
+using Paxos.Node.Primitives;
 using Paxos.TestKit.Runtime;
 using Paxos.Verification.Campaign;
 using static System.FormattableString;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos torture --whole-nodes</c></summary>
 internal sealed class WholeNodesTorture

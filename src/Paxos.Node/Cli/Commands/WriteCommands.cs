@@ -3,10 +3,10 @@ using System.Globalization;
 using System.Text.Json;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos set KEY VALUE</c>, <c>paxos cas KEY VERSION VALUE</c>, <c>paxos delete KEY</c></summary>
 internal static class WriteCommands

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 using Paxos.ZooKeeper;
 using Paxos.ZooKeeper.Apache;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary><c>paxos zookeeper import DIRECTORY</c></summary>
 internal static class ZooKeeperCommand

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Paxos.Actors.Settings;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>An option whose value is one of a few words, in any letter case.</summary>
 internal sealed class ChoiceOption : Option<string?>

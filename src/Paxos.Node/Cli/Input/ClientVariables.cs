@@ -1,6 +1,6 @@
 using Paxos.Actors.Settings;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>The environment variables that stand in for the options of a connection.</summary>
 internal sealed class ClientVariables

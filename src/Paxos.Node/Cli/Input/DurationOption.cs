@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>An option whose value is a number of seconds, or a duration with units.</summary>
 internal sealed class DurationOption : Option<TimeSpan?>

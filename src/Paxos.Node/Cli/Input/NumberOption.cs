@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 internal static class NumberOption
 {

@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 using Paxos.Actors.Settings;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>Names the cause of a command line that is wrong.</summary>
 internal static class ParseProblems

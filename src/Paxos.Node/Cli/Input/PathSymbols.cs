@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>An option whose value is a path. No shell expands the tilde in <c>--data=~/paxos</c>, so this class does.</summary>
 internal sealed class PathOption : Option<string>

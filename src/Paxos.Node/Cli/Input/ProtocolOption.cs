@@ -1,6 +1,6 @@
 using Paxos.Actors.Settings;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>The option <c>--protocol</c></summary>
 internal static class ProtocolOption

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Commands;
+namespace Paxos.Node.Cli;
 
 /// <summary>Rewrites the ordinary forms of a command line into the one that the parser knows.</summary>
 internal static class TypedArguments

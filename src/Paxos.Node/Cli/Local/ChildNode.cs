@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Paxos.Node.Hosting;
 
-namespace Paxos.Node.Local;
+namespace Paxos.Node.Cli;
 
 /// <summary>A node of <c>paxos up</c>, in a process of its own.</summary>
 internal sealed class ChildNode : IDisposable

@@ -1,4 +1,4 @@
-namespace Paxos.Node.Local;
+namespace Paxos.Node.Cli;
 
 /// <summary>Starts this program again as it was started: with its own executable, or with dotnet.</summary>
 internal static class Launcher

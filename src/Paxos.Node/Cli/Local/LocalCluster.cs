@@ -1,7 +1,6 @@
-using Paxos.Node.Client;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Local;
+namespace Paxos.Node.Cli;
 
 /// <summary>Starts the nodes of <c>paxos up</c>, and stops them at the end.</summary>
 internal sealed class LocalCluster(LocalPlan plan, TextWriter output, TextWriter error)

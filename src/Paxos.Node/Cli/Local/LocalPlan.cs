@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Local;
+namespace Paxos.Node.Cli;
 
 internal sealed record LocalNode(string Id, HostPort Remoting, HostPort Http, string Data, HostPort? ZooKeeper)
 {

@@ -1,4 +1,4 @@
-namespace Paxos.Node.Local;
+namespace Paxos.Node.Cli;
 
 /// <summary>Gives the thread pool of a node more threads than a small machine has processors.</summary>
 internal static class ThreadSettings

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 
-namespace Paxos.Node.Locks;
+namespace Paxos.Node.Cli;
 
 /// <summary>A shell that kills a command and its descendants if this process is killed. Only for Linux.</summary>
 internal sealed class CommandGuard : IDisposable

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Paxos.Coordination;
-using Paxos.Node.Client;
+using Paxos.Node.Primitives;
 using Paxos.Protocol.Leases;
 
-namespace Paxos.Node.Locks;
+namespace Paxos.Node.Cli;
 
 /// <summary>Waits for the lock of <c>paxos lock</c>, and tells a lock that another process holds from a cluster that is silent.</summary>
 /// <param name="tell">Prints a line for the user.</param>

@@ -5,7 +5,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Paxos.Coordination;
 
-namespace Paxos.Node.Locks;
+namespace Paxos.Node.Cli;
 
 /// <summary>A command that runs while this process holds a lock. It ends before another process can get the lock.</summary>
 internal sealed class LockedCommand : IDisposable

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 
-namespace Paxos.Node.Locks;
+namespace Paxos.Node.Cli;
 
 /// <summary>The processes that this process has started, and all that those have started. Works on Linux only.</summary>
 internal static class ProcessTree

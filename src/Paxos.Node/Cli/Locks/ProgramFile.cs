@@ -1,4 +1,4 @@
-namespace Paxos.Node.Locks;
+namespace Paxos.Node.Cli;
 
 /// <summary>Finds programs as a shell does. .NET itself would also look next to this program and in the current directory.</summary>
 internal static class ProgramFile

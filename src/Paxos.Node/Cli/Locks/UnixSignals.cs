@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Paxos.Node.Locks;
+namespace Paxos.Node.Cli;
 
 /// <summary>Undoes what .NET does with signals, so that a command and its caller see what they would see with flock. Not for Windows.</summary>
 internal static class UnixSignals

@@ -1,6 +1,7 @@
 using System.Globalization;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node;
+namespace Paxos.Node.Cli;
 
 /// <summary>Shows in the last line of a terminal what a slow command is doing. The line gives way to all other output.</summary>
 internal sealed class ProgressLine(Surroundings process) : IDisposable

@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node;
+namespace Paxos.Node.Cli;
 
 /// <summary>The standard input or output as bytes. It waits for a slow pipe, also a non-blocking one, and fails at a closed one.</summary>
 /// <remarks>

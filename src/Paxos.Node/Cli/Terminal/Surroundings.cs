@@ -1,6 +1,6 @@
 using System.Collections;
 
-namespace Paxos.Node;
+namespace Paxos.Node.Cli;
 
 /// <summary>What the CLI gets from its process, apart from the arguments. The defaults are those of a script without input.</summary>
 internal sealed record Surroundings(TextWriter Output, TextWriter Error)

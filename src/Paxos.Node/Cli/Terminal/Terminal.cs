@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node;
+namespace Paxos.Node.Cli;
 
 /// <summary>The input and output of one command. No escape code passes <c>Output</c> or <c>Error</c>, whoever wrote the text.</summary>
 internal sealed class Terminal : InvocationConfiguration
@@ -23,7 +24,7 @@ internal sealed class Terminal : InvocationConfiguration
 
     public ProgressLine Progress { get; }
 
-    /// <inheritdoc cref="Commands.DoubtfulInput.IsWrite"/>
+    /// <inheritdoc cref="DoubtfulInput.IsWrite"/>
     public bool IsWrite { get; init; }
 
     public static Terminal Of(ParseResult parsed) => (Terminal)parsed.InvocationConfiguration;

@@ -4,7 +4,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>Refuses a duration of Akka that has no unit, which Akka would take for milliseconds.</summary>
 internal static class AkkaDurations

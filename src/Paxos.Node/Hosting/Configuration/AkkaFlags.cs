@@ -4,7 +4,7 @@ using Akka.Configuration.Hocon;
 using Akka.Remote;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>Lets Akka's switches have the same forms as those of Paxos. Akka itself does not understand <c>True</c> or <c>ON</c>.</summary>
 internal static class AkkaFlags

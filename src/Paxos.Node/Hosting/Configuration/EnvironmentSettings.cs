@@ -2,9 +2,10 @@ using System.Collections;
 using System.Text;
 using Akka.Configuration.Hocon;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>
 /// Settings in environment variables. The standard name of a variable is the path of the setting in capitals, with two underscores for a dot

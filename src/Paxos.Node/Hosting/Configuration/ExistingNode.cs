@@ -1,7 +1,8 @@
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>
 /// Refuses a start that would separate a node from its votes. Releases up to 0.4.0 ignore a variable such as <c>Paxos__DataDir</c> if the

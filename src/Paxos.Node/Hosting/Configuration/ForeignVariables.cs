@@ -1,7 +1,8 @@
 using System.Collections;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>
 /// Finds the variables that look like a node's settings, but that a node refuses. The options of an app have such names, and an operator

@@ -1,6 +1,7 @@
 using System.Text;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <param name="Substitution">A value or list item with <c>${</c>. It has an entry of its own, after that of its setting.</param>
 internal readonly record struct HoconEntry(string Path, int Line, bool IsSection, string? Substitution = null);

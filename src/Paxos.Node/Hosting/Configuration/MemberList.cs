@@ -1,7 +1,8 @@
 using System.Text;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 internal static class MemberList
 {

@@ -1,7 +1,8 @@
 using System.Text;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>The options of <c>paxos node</c> with which all nodes can have the same command line, not checked yet.</summary>
 internal sealed record MembershipOptions(bool AutoJoin = false, string? Founders = null, string? Discover = null, string? Address = null, bool Heals = false, int? Voters = null)

@@ -4,16 +4,17 @@ using System.Text;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Paxos.Actors;
-using Paxos.Actors.Clients;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
+using Paxos.Node.Primitives;
 using Paxos.Protocol;
 using Paxos.Remoting;
 using Paxos.ZooKeeper;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>The checked configuration of a node, from the file and the command line.</summary>
 internal sealed class NodeConfiguration

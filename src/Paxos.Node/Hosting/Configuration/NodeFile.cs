@@ -2,9 +2,10 @@ using System.Text;
 using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Settings;
+using Paxos.Node.Primitives;
 using Paxos.ZooKeeper;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>Reads a node's HOCON file, and reports mistakes that Akka's parser accepts, such as misspelled settings.</summary>
 internal static class NodeFile

@@ -1,4 +1,4 @@
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>The options of <c>paxos node</c>, not checked yet.</summary>
 internal sealed record NodeOptions

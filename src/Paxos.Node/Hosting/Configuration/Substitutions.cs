@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
 using Akka.Configuration;
+using Paxos.Node.Primitives;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>
 /// Refuses the substitutions that Akka's parser misreads. It gets only one kind right: a plain path of another setting, which is the whole

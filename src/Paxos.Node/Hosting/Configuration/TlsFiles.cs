@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>The files for TLS that a command names in its options.</summary>
 /// <param name="Certificate">A certificate and its private key. Null: the command has none.</param>

@@ -1,7 +1,7 @@
 using Akka.Configuration.Hocon;
 using Paxos.Actors.Settings;
 
-namespace Paxos.Node.Configuration;
+namespace Paxos.Node.Hosting;
 
 /// <summary>The setting that the name of an environment variable stands for.</summary>
 /// <param name="Setting">The path of the setting, as HOCON.</param>

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Primitives;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
 using Paxos.Remoting;
+using Paxos.Remoting.Security;
 
 namespace Paxos.Node.Http;
 

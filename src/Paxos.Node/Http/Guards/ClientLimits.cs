@@ -9,6 +9,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Settings;
 using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 using BadHttpRequestException = Microsoft.AspNetCore.Http.BadHttpRequestException;
 
 namespace Paxos.Node.Http;

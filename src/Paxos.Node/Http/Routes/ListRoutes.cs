@@ -1,6 +1,6 @@
 using Paxos.Actors;
-using Paxos.Actors.Clients;
 using Paxos.Actors.Leases;
+using Paxos.Actors.Reception;
 using Paxos.Actors.Users;
 using Paxos.Coordination;
 

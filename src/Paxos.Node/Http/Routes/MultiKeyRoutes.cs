@@ -1,4 +1,4 @@
-using Paxos.Actors.Clients;
+using Paxos.Actors.Reception;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 using Paxos.Protocol.Log;

@@ -1,5 +1,5 @@
 using Paxos.Actors;
-using Paxos.Actors.Clients;
+using Paxos.Actors.Reception;
 using Paxos.Actors.Users;
 using Paxos.Protocol.SingleDecree;
 using Paxos.Remoting;

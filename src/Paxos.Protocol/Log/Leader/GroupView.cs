@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 namespace Paxos.Protocol.Log;
 
 /// <summary>The configuration of a group, and the nodes that this node hears.</summary>

@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 namespace Paxos.Protocol.Log;
 
 /// <param name="Lag">Returns how many chosen slots a node lacks, or null if it has not reported or must not lead.</param>

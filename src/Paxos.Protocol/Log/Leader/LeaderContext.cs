@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 namespace Paxos.Protocol.Log;
 
 /// <summary>The state that a node keeps from one election to the next.</summary>

@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 namespace Paxos.Protocol.Log;
 
 /// <summary>Tells the <see cref="LeaderBalancer"/> which preferred leaders are stable. No election knows of a preference.</summary>

@@ -1,6 +1,7 @@
 // Only the type Stream is used, and the host decides whether it is a file or memory.
 #pragma warning disable RS0030
 using System.Diagnostics.CodeAnalysis;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Protocol.Log;
 

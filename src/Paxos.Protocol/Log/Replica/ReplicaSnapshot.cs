@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 // Only the type Stream is used. The host decides whether it is a file or memory.
 #pragma warning disable RS0030
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.IO.Hashing;
 using System.Reflection;
 using System.Runtime.InteropServices;
-using Paxos.Actors.Registers.Json;
+using Paxos.Actors.Registers;
 
 namespace Paxos.TestKit.Clusters;
 

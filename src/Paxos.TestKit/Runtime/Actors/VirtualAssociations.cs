@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Remote;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.TestKit.Runtime;
 

@@ -7,6 +7,7 @@ using Google.Protobuf;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.TestKit.Runtime;
 

@@ -6,7 +6,7 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.TestKit.Runtime;
 

@@ -1,6 +1,7 @@
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.Verification.Campaign;

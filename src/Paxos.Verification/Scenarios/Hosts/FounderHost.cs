@@ -1,4 +1,5 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
@@ -72,7 +73,7 @@ internal sealed class FounderHost(Member self, Configuration founders, IStage st
     private static string Names(Configuration configuration) =>
         string.Join(' ', configuration.Voters.Concat(configuration.Learners).Select(member => $"{member.Id}{member.Incarnation.Number}"));
 
-    internal sealed record Hello(Member From, Protocol.Hello Content) : Message
+    internal sealed record Hello(Member From, Protocol.Membership.Hello Content) : Message
     {
         public override string ToString() => Content switch
         {

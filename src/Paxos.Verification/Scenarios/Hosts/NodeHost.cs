@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.Registers;
 using Paxos.Verification.Invariants;
 using Timer = Paxos.Protocol.Timer;

@@ -1,5 +1,6 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Simulation;

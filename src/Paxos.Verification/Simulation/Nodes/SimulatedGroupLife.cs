@@ -1,6 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Timer = Paxos.Protocol.Timer;
 
 namespace Paxos.Verification.Simulation;

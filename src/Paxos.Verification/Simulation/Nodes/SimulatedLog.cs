@@ -1,6 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Verification.Simulation;
 

@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Healing;
 using Paxos.Protocol.Log;
-using Paxos.Protocol.Members;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Verification.Simulation;

@@ -1,4 +1,4 @@
-using Paxos.Actors.Clients;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Proto = Paxos.Actors.Wire.Proto;
 

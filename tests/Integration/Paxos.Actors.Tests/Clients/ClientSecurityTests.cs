@@ -4,7 +4,7 @@ using Akka.Event;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Settings;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Tests.Clients;
 

@@ -1,4 +1,4 @@
-using Paxos.Actors.Clients;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Wire;
@@ -90,7 +90,8 @@ public sealed class ClientWatchesSpec
     public Task A_member_forgets_only_the_watch_that_its_client_has_ended() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1);
-        var (probe, receptionist) = (cluster.CreateTestProbe("a"), cluster.System("a").ActorSelection($"/user/{CallContract.Receptionist}"));
+        var probe = cluster.CreateTestProbe("a");
+        var receptionist = cluster.System("a").ActorSelection($"/user/{CallContract.Receptionist}");
         Assert.Equal((true, true), (await IsOpenAsync(id: 1, page: 0), await IsOpenAsync(id: 2, page: 0)));
 
         receptionist.Tell(new Calls(new() { Caller = 7, Watches = new() { Ended = { 1, 3 } } }), probe.Ref);

@@ -1,5 +1,5 @@
 using System.Runtime.ExceptionServices;
-using Paxos.Actors.Clients;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Wire;
@@ -161,7 +161,8 @@ public sealed class IdleWatchesSpec
     public Task A_member_parks_a_watch_once_and_only_for_its_caller() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1);
-        var (probe, receptionist) = (cluster.CreateTestProbe("a"), cluster.System("a").ActorSelection($"/user/{CallContract.Receptionist}"));
+        var probe = cluster.CreateTestProbe("a");
+        var receptionist = cluster.System("a").ActorSelection($"/user/{CallContract.Receptionist}");
         await AskAsync(7, new() { Watch = new() { Id = 1, Key = "k" } });
 
         Assert.Equal([1UL], (await AskAsync(8, new() { Idle = new() { Id = 9, Added = { 1 } } })).Idle.Lost);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Reception;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Users;

@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using Paxos.Actors.Clients;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Reception;
 using Paxos.Actors.Registers;
 using Paxos.TestKit.Clusters;
 using Proto = Paxos.Actors.Wire.Proto;

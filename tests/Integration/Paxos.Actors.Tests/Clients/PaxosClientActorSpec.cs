@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Google.Protobuf;
 using Paxos.Actors.Clients;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.TestKit.Clusters;

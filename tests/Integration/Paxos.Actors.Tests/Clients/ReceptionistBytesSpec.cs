@@ -1,13 +1,14 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Google.Protobuf;
-using Paxos.Actors.Clients;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Limits;
+using Paxos.Actors.Reception;
 using Paxos.Actors.Tests.Remoting;
 using Paxos.Actors.Users;
 using Paxos.Actors.Wire;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 using Paxos.TestKit.Clusters;
 using Proto = Paxos.Actors.Wire.Proto;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Google.Protobuf;
-using Paxos.Actors.Clients;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Wire;

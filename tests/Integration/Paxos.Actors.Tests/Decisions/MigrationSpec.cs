@@ -1,6 +1,7 @@
 using System.Text;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Node;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;

@@ -4,6 +4,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;
 using Accept = Paxos.Protocol.SingleDecree.Accept;

@@ -1,5 +1,5 @@
 using Paxos.Actors.Exceptions;
-using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests.Deployments;

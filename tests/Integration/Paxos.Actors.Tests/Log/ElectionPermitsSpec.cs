@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Network;

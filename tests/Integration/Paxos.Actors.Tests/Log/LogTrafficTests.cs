@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Paxos.Actors.Node;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Tests.Log;

@@ -5,6 +5,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;
 

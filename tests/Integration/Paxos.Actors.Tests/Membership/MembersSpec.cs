@@ -3,6 +3,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;
 

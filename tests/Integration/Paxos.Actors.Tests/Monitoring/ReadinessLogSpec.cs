@@ -1,5 +1,5 @@
 using Paxos.Actors.Monitoring;
-using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Reports;
 using Paxos.Actors.Tests.Deployments;
 using Paxos.Actors.Tests.Healing;
 using Paxos.Protocol;

@@ -99,7 +99,7 @@ public sealed class SpansSpec
 
         await registers.WriteAsync("lamp", Blue);
 
-        Assert.False(Monitoring.Reports.Spans.AreWanted);
+        Assert.False(Actors.Reports.Spans.AreWanted);
         Assert.Equal(0, traced.Fired);
         using var trace = new Trace();
         await registers.WriteAsync("lamp", Blue);

@@ -4,8 +4,8 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Registers;
-using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;
 

@@ -1,6 +1,6 @@
-using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
+using Paxos.Actors.Reception;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 using Paxos.TestKit.Clusters;

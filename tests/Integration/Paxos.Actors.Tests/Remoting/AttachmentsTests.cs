@@ -6,7 +6,7 @@ using Google.Protobuf.WellKnownTypes;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Remoting;
+using Paxos.Remoting.Wire;
 
 namespace Paxos.Actors.Tests.Remoting;
 

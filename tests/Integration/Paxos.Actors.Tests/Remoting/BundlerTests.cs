@@ -3,7 +3,7 @@ using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.MultiPaxos;
-using Paxos.Remoting;
+using Paxos.Remoting.Dispatch;
 
 namespace Paxos.Actors.Tests.Remoting;
 

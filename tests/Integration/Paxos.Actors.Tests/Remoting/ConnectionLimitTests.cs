@@ -1,5 +1,5 @@
 using System.Net;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Tests.Remoting;
 

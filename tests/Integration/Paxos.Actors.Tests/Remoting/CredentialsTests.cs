@@ -3,7 +3,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using Paxos.Remoting;
+using Paxos.Remoting.Security;
 using static Paxos.Actors.Tests.Remoting.CompanyCa;
 
 namespace Paxos.Actors.Tests.Remoting;

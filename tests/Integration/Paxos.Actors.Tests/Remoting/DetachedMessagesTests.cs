@@ -5,7 +5,7 @@ using Google.Protobuf;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Remoting;
+using Paxos.Remoting.Wire;
 
 namespace Paxos.Actors.Tests.Remoting;
 

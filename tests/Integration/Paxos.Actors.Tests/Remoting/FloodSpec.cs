@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Event;
 using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Tests.Remoting;
 

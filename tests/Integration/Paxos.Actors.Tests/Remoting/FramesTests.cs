@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Tests.Remoting;
 

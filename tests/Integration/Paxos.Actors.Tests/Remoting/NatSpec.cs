@@ -19,7 +19,7 @@ public sealed class NatSpec
 
         for (var outage = 0; outage < 2; outage++)
         {
-            Assert.True(Paxos.Remoting.AddressQuery.Of(hidden.System)!.TryClose(member.Address));
+            Assert.True(Paxos.Remoting.Sockets.AddressQuery.Of(hidden.System)!.TryClose(member.Address));
             await Party.ReachedAsync(echo);
         }
     }

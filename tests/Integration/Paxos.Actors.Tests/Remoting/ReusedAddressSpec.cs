@@ -2,6 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Tests.Remoting;
 

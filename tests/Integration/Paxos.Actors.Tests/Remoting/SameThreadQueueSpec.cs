@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Paxos.Remoting;
+using Paxos.Remoting.Dispatch;
 
 namespace Paxos.Actors.Tests.Remoting;
 

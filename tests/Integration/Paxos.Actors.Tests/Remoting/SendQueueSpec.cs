@@ -8,7 +8,7 @@ using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Remoting;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Tests.Remoting;
 

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Paxos.Remoting;
+using Paxos.Remoting.Dispatch;
 
 namespace Paxos.Actors.Tests.Remoting;
 

@@ -7,6 +7,7 @@ using Akka.Remote;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using Paxos.Remoting;
+using Paxos.Remoting.Dispatch;
 
 namespace Paxos.Actors.Tests.Remoting;
 

@@ -10,7 +10,7 @@ using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.Remoting;
+using Paxos.Remoting.Security;
 using AkkaCluster = Akka.Cluster.Cluster;
 using MemberStatus = Akka.Cluster.MemberStatus;
 

@@ -2,7 +2,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Paxos.Actors.Settings;
 using Paxos.Protocol.Log;
-using Paxos.Remoting;
+using Paxos.Remoting.Security;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Actors.Tests.Settings;
 

@@ -3,6 +3,7 @@ using Microsoft.Win32.SafeHandles;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Tests.Storage;
 

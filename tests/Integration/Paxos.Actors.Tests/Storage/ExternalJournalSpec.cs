@@ -4,6 +4,7 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Postgres;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;

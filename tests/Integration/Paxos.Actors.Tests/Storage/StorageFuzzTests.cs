@@ -2,6 +2,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
 using Paxos.Fuzzing;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Tests.Storage;
 

@@ -8,6 +8,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Wire;
 using Paxos.Fuzzing;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.MultiPaxos;
 
 namespace Paxos.Actors.Tests;

@@ -1,6 +1,7 @@
 using Paxos.Actors.Wire;
 using Paxos.Fuzzing;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Tests.Wire;

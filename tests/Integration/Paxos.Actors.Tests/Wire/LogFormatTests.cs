@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.Protocol.Raft;
 using WireProto = Paxos.Actors.Wire.Proto;

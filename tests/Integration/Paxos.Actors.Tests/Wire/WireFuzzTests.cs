@@ -6,6 +6,7 @@ using Paxos.Actors.Wire;
 using Paxos.Fuzzing;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 using Proto = Paxos.Actors.Wire.Proto;
 

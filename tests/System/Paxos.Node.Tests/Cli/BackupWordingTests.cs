@@ -1,5 +1,5 @@
 using Paxos.Actors;
-using Paxos.Node.Commands;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Cli;
 

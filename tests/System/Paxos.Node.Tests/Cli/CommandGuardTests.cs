@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Paxos.Node.Locks;
+using Paxos.Node.Cli;
 using Paxos.Node.Tests.Processes;
 
 namespace Paxos.Node.Tests.Cli;

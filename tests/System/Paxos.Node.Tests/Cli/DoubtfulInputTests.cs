@@ -2,7 +2,7 @@ using System.Collections;
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
-using Paxos.Node.Commands;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Cli;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Paxos.Node.Commands;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Cli;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Paxos.Node.Commands;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Cli;
 
@@ -97,7 +97,7 @@ public sealed class OptionFormsTests
     [InlineData("a = h:1 b = h:2\r")]
     [InlineData("\"a=h:1,b=h:2\"")]
     public void Members_may_be_separated_in_the_usual_ways(string list) =>
-        Assert.Equal(Configuration.MemberList.Parse("a=h:1,b=h:2"), Configuration.MemberList.Parse(list));
+        Assert.Equal(Node.Hosting.MemberList.Parse("a=h:1,b=h:2"), Node.Hosting.MemberList.Parse(list));
 
     private static string[] FormsOf(string command, Option option)
     {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Cli;
 

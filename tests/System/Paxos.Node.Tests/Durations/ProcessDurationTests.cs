@@ -1,7 +1,7 @@
 using System.Net;
 using Paxos.Durations;
-using Paxos.Node.Commands;
-using Paxos.Node.Configuration;
+using Paxos.Node.Cli;
+using Paxos.Node.Hosting;
 using Paxos.Node.Tests.Processes;
 
 namespace Paxos.Node.Tests.Durations;

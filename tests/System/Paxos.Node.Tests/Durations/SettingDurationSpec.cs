@@ -6,7 +6,7 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Coordination;
 using Paxos.Durations;
-using Paxos.Node.Configuration;
+using Paxos.Node.Hosting;
 using Paxos.Remoting;
 using Paxos.TestKit.Clusters;
 

@@ -7,7 +7,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Users;
 using Paxos.Node.Http;
-using Paxos.Remoting;
+using Paxos.Node.Primitives;
+using Paxos.Remoting.Security;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Tests.Http;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.Json;
-using Paxos.Node.Configuration;
 using Paxos.Node.Hosting;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests.Http;
 

@@ -8,7 +8,8 @@ using Microsoft.Extensions.Logging;
 using Paxos.Actors;
 using Paxos.Actors.Settings;
 using Paxos.Node.Http;
-using Paxos.Remoting;
+using Paxos.Node.Primitives;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Node.Tests.Http;
 

@@ -1,7 +1,8 @@
 using System.Net.Sockets;
 using Akka.Event;
 using Paxos.Node.Http;
-using Paxos.Remoting;
+using Paxos.Node.Primitives;
+using Paxos.Remoting.Security;
 
 namespace Paxos.Node.Tests.Http;
 

@@ -11,6 +11,7 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Users;
 using Paxos.Coordination;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Tests.Http;

@@ -1,4 +1,5 @@
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests.Http;
 

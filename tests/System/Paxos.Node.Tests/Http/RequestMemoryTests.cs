@@ -6,7 +6,8 @@ using Paxos.Actors;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Node.Http;
-using Paxos.Remoting;
+using Paxos.Node.Primitives;
+using Paxos.Remoting.Sockets;
 
 namespace Paxos.Node.Tests.Http;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Paxos.Node.Http;
+using Paxos.Node.Primitives;
 using Paxos.Verification.Scenarios;
 
 namespace Paxos.Node.Tests.Http;

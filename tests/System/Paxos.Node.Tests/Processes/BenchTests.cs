@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Paxos.Actors.Registers;
-using Paxos.Node.Bench;
-using Paxos.Node.Client;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 

@@ -5,6 +5,7 @@ using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 

@@ -1,6 +1,6 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.Node.Client;
+using Paxos.Node.Cli;
 using Xunit.Abstractions;
 
 namespace Paxos.Node.Tests.Processes;

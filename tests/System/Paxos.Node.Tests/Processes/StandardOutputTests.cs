@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Paxos.Node.Client;
+using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 

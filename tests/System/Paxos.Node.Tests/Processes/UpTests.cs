@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests.Processes;
 
@@ -86,7 +87,7 @@ public sealed class UpTests : IDisposable
                 continue;
             try
             {
-                Local.LocalPlan.Make(3, "unused", port).CheckPorts();
+                Node.Cli.LocalPlan.Make(3, "unused", port).CheckPorts();
                 return port;
             }
             catch (UsageException)

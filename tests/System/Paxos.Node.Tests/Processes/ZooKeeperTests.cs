@@ -1,3 +1,5 @@
+using Paxos.Node.Primitives;
+
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>A node with <c>--zookeeper</c>.</summary>
@@ -53,7 +55,8 @@ public sealed class ZooKeeperTests : IDisposable
         Assert.Contains("--zookeeper", Refusal(0));
 
         string Refusal(int port) =>
-            Assert.Throws<UsageException>(() => Local.LocalPlan.Make(2, data.Path, UpTests.ConsecutivePorts(), port).CheckPorts()).Message;
+            Assert.Throws<UsageException>(() => Node.Cli.LocalPlan.Make(2, data.Path, UpTests.ConsecutivePorts(), port).CheckPorts())
+                .Message;
     }
 
     private NodeProcess Start(string zooKeeper) => new(

@@ -1,3 +1,5 @@
+using Paxos.Protocol.Membership;
+
 namespace Paxos.Protocol.Tests.Groups;
 
 public sealed class GroupRosterTests

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Paxos.Protocol.Healing;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 
 namespace Paxos.Protocol.Tests.Healing;
 

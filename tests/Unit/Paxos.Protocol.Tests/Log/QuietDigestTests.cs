@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Membership;
 using Paxos.Protocol.Tests.MultiPaxos;
 
 namespace Paxos.Protocol.Tests.Log;

@@ -1,3 +1,4 @@
+using Paxos.Protocol.Membership;
 using static Paxos.Protocol.Tests.Healing.HealerRig;
 
 namespace Paxos.Protocol.Tests.Membership;

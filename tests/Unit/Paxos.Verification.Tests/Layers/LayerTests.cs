@@ -6,7 +6,7 @@ namespace Paxos.Verification.Tests.Layers;
 
 /// <summary>
 /// At every depth of a project, sibling folders depend on each other in one direction. The loose files of a project count as one folder.
-/// Those of a folder may both use its subfolders and serve them.
+/// Those of a folder may both use its subfolders and serve them. A namespace tells the project and the first folder.
 /// </summary>
 [Trait("Tier", "ci")]
 public sealed class LayerTests
@@ -14,24 +14,31 @@ public sealed class LayerTests
     // The nodes, faults, workloads and checkers of the simulator share one run, and call each other.
     private const string Simulator = "Simulation";
 
-    // In the other projects, public types of several layers share a namespace.
-    private static readonly string[] WithLayeredNamespaces = ["Paxos.Protocol", "Paxos.Actors", "Paxos.Verification", "Paxos.Node"];
+    // Users write these names, in code or in HOCON. Each type belongs to a folder that its namespace does not name.
+    private static readonly string[] DocumentedNames =
+    [
+        "Paxos.Remoting.SameThreadExecutor", "Paxos.Remoting.SleepingScheduler", "Paxos.Remoting.SocketTransport",
+        "Paxos.ZooKeeper.ZooKeeperOptions", "Paxos.ZooKeeper.ZooKeeperStatus", "Paxos.Protocol.MultiPaxos.LogConditions",
+    ];
+
+    // .NET finds these types by their names.
+    private static readonly string[] NamesOfRuntime = ["StartupHook", "System.Runtime.CompilerServices.IgnoresAccessChecksToAttribute"];
 
     public static TheoryData<string> Projects =>
     [
         .. SourceFile.All
-            .Where(file => !file.Project.StartsWith("Paxos.Samples", StringComparison.Ordinal) && FoldersOf(file.Tree).Length > 0)
+            .Where(file => FoldersOf(file.Tree).Length > 0)
             .Select(file => file.Project)
             .Distinct(),
     ];
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void No_two_folders_or_namespaces_depend_on_each_other(string project)
+    public void No_two_folders_depend_on_each_other(string project)
     {
         var sources = new ProjectSources(project, project == "Paxos.Node" ? "paxos" : project, OutputKind.ConsoleApplication);
         var uses = Uses(sources.Compilation, sources.Sources);
-        var cycles = FolderCycles(uses).Concat(WithLayeredNamespaces.Contains(project) ? NamespaceCycles(uses) : []).ToList();
+        var cycles = FolderCycles(uses).ToList();
 
         Assert.NotEmpty(uses);
         Assert.True(cycles.Count == 0, $"These depend on each other:\n{string.Join('\n', cycles)}");
@@ -52,9 +59,44 @@ public sealed class LayerTests
             $"class {name} {{ {uses} other; }}", Path.Combine(Repository.Root, "src", "Planted", parent + name, $"{name}.cs"));
     }
 
-    // The folders below src/PROJECT.
-    private static string[] FoldersOf(SyntaxTree file) =>
-        Path.GetRelativePath(Repository.Root, file.FilePath).Split(Path.DirectorySeparatorChar)[2..^1];
+    [Fact]
+    public void The_namespace_of_a_type_is_its_project_and_its_first_folder()
+    {
+        var strays =
+            from file in SourceFile.All
+            let expected = string.Join('.', FoldersOf(file.Tree).Take(1).Prepend(RootNamespaceOf(file.Project)))
+            from type in file.Declarations
+            where type.Node is BaseTypeDeclarationSyntax { Parent: not TypeDeclarationSyntax }
+            where type.Name != $"{expected}.{type.Name.Split('.')[^1]}"
+            select type.Name;
+
+        Assert.Equal(DocumentedNames.Concat(NamesOfRuntime).Order(), strays.Order());
+    }
+
+    [Theory]
+    [InlineData("SingleDecree", "ProposerActor")]
+    [InlineData("SingleDecree", "AcceptorActor")]
+    [InlineData("SingleDecree", "LearnerActor")]
+    [InlineData("MultiPaxos", "LogProposerActor")]
+    [InlineData("MultiPaxos", "LogAcceptorActor")]
+    [InlineData("Log", "LogLearnerActor")]
+    [InlineData("Raft", "RaftServerActor")]
+    public void The_actor_of_a_role_lies_directly_in_a_top_folder(string folder, string actor)
+    {
+        var file = Assert.Single(SourceFile.All, each => each.Declarations.Any(type => type.Name == $"Paxos.Actors.{folder}.{actor}"));
+
+        Assert.Equal([folder], FoldersOf(file.Tree));
+    }
+
+    // A namespace Paxos.TestKit.Cluster would hide Akka's class Cluster in the kit's other namespaces.
+    private static string RootNamespaceOf(string project) => project is "Paxos.TestKit.Cluster" ? "Paxos.TestKit.AkkaCluster" : project;
+
+    // The folders below the project's own. The samples lie one level deeper.
+    private static string[] FoldersOf(SyntaxTree file)
+    {
+        var path = Path.GetRelativePath(Repository.Root, file.FilePath).Split(Path.DirectorySeparatorChar);
+        return path[(path[1] is "Samples" ? 3 : 2)..^1];
+    }
 
     // A use counts at the depth at which the paths of its two files part.
     private static IEnumerable<string> FolderCycles(IEnumerable<(SyntaxTree File, INamedTypeSymbol Type)> uses) => Cycles(
@@ -65,11 +107,6 @@ public sealed class LayerTests
         let depth = user.Zip(owner, string.Equals).TakeWhile(isSame => isSame).Count() + 1
         where depth <= Math.Min(user.Length, owner.Length) && (depth == 1 || user[0] != Simulator)
         select (string.Join('/', user.Take(depth)), string.Join('/', owner.Take(depth)), use.Type.Name));
-
-    private static IEnumerable<string> NamespaceCycles(IEnumerable<(SyntaxTree File, INamedTypeSymbol Type)> uses) => Cycles(
-        from use in uses
-        from space in use.File.GetRoot().ChildNodes().OfType<BaseNamespaceDeclarationSyntax>()
-        select (space.Name.ToString(), use.Type.ContainingNamespace.ToDisplayString(), use.Type.Name));
 
     private static IEnumerable<string> Cycles(IEnumerable<(string From, string To, string What)> all)
     {
