@@ -11,6 +11,7 @@ using System.Runtime.CompilerServices;
 [assembly: InternalsVisibleTo("paxos")]
 [assembly: InternalsVisibleTo("Paxos.Protocol.Tests")]
 [assembly: InternalsVisibleTo("Paxos.Actors.Tests")]
+[assembly: InternalsVisibleTo("Paxos.Hosting.Tests")]
 [assembly: InternalsVisibleTo("Paxos.TestKit.Tests")]
 [assembly: InternalsVisibleTo("Paxos.Verification.Tests")]
 [assembly: InternalsVisibleTo("Paxos.Node.Tests")]
