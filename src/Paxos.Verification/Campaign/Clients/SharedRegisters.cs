@@ -4,7 +4,6 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.TestKit.Histories;
 using Paxos.Verification.Invariants;
-using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Campaign;
 

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Paxos.TestKit.Charts;
-using Paxos.Verification.Invariants;
 using Paxos.Verification.Scenarios;
 
 namespace Paxos.Verification.Rendering;
