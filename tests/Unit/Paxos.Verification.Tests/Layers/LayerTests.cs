@@ -18,7 +18,8 @@ public sealed class LayerTests
     private static readonly string[] DocumentedNames =
     [
         "Paxos.Remoting.SameThreadExecutor", "Paxos.Remoting.SleepingScheduler", "Paxos.Remoting.SocketTransport",
-        "Paxos.ZooKeeper.ZooKeeperOptions", "Paxos.ZooKeeper.ZooKeeperStatus", "Paxos.Protocol.MultiPaxos.LogConditions",
+        "Paxos.ZooKeeper.ZooKeeperOptions", "Paxos.ZooKeeper.ZooKeeperStatus",
+        "Paxos.Protocol.MultiPaxos.LogConditions", "Paxos.Protocol.SingleDecree.DecisionConditions",
     ];
 
     // .NET finds these types by their names.
