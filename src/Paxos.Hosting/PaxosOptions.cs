@@ -114,7 +114,7 @@ public sealed class PaxosOptions
 
     /// <summary>
     /// True, the default: the actor system uses a scheduler that sleeps until a task is due, which saves most of an idle node's CPU time.
-    /// It runs the app's timers too. False: Akka's scheduler. A scheduler that the app names in HOCON overrides both.
+    /// It runs the app's timers too. False: Akka's scheduler. Any other scheduler that the app names in HOCON overrides both.
     /// </summary>
     public bool UseSleepingScheduler { get; set; } = true;
 

@@ -21,7 +21,8 @@ internal sealed class WeakDefault(AkkaConfigurationBuilder builder, string path,
     {
         var config = ConfigurationFactory.ParseString($"{path} = unresolved");
         config.GetValue(path).NewValue(new WeakDefault(builder, path, defaults.GetValue(path)));
-        builder.AddHocon(config, HoconAddMode.Append);
+        // In front, because an app may have added the recommended settings, which are not its choice.
+        builder.AddHocon(config, HoconAddMode.Prepend);
     }
 
     public bool IsString() => Value.IsString();

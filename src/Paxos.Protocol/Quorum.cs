@@ -33,7 +33,7 @@ internal readonly record struct QuorumRule(int Phase1, int Phase2)
 /// Counts the majority. It holds the voters that have answered, and says what they suffice for. Repeated answers and nodes without a vote
 /// do not count.
 /// </summary>
-/// <remarks>No other code compares a count with a quorum size. <c>QuorumCountingTests</c> checks this.</remarks>
+/// <remarks>No other code of a node compares a count with a quorum size. <c>QuorumCountingTests</c> checks this.</remarks>
 internal struct Quorum(Configuration configuration)
 {
     private ulong voters;
@@ -46,10 +46,10 @@ internal struct Quorum(Configuration configuration)
     /// <summary>True if a value that these voters have accepted is chosen.</summary>
     public readonly bool CompletesPhase2 => Count >= configuration.Rule.Phase2;
 
-    /// <summary>True if the voter that was added last has completed phase 1.</summary>
+    /// <summary>True if the newest voter has completed phase 1. Ask only after <see cref="Add"/> has returned true.</summary>
     public readonly bool HasJustCompletedPhase1 => Count == configuration.Rule.Phase1;
 
-    /// <summary>True if the voter that was added last has completed phase 2.</summary>
+    /// <summary>True if the newest voter has completed phase 2. Ask only after <see cref="Add"/> has returned true.</summary>
     public readonly bool HasJustCompletedPhase2 => Count == configuration.Rule.Phase2;
 
     /// <summary>True if these voters can elect a leader and choose values without the others.</summary>

@@ -154,7 +154,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         {
             // The log has deleted the entries that the snapshots cover.
             case Delivery { Message: Trimmed } delivery when delivery.From == node.Self.Id && snapshots.AreUnreadable:
-                snapshots.GiveUp();
+                snapshots.RestartOrReportDamage();
                 return;
             case Delivery { Message: StateDigest digest } delivery:
                 checks.On(delivery.From, digest);
@@ -205,6 +205,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 break;
             case ReplicaChecks.CompareDigests:
                 checks.OnTimer();
+                break;
+            case Step:
                 break;
             default:
                 snapshots.Handle(message, effects);

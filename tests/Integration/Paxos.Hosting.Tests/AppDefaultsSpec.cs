@@ -24,6 +24,8 @@ public sealed class AppDefaultsSpec : IDisposable
         ["a node"] = akka => Node(akka),
         ["a client"] = akka => akka.WithPaxosClient(options => options.Contacts = ["127.0.0.1:1"]),
         ["Akka's scheduler"] = akka => Node(akka, options => options.UseSleepingScheduler = false),
+        ["Akka's scheduler after the recommended settings"] = akka =>
+            Node(akka.AddHocon(PaxosExtension.RemotingConfig(), HoconAddMode.Append), options => options.UseSleepingScheduler = false),
         ["HOCON before"] = akka => Node(akka.AddHocon(Own, HoconAddMode.Append)),
         ["prepended HOCON"] = akka => Node(akka).AddHocon(Own, HoconAddMode.Prepend),
         ["appended HOCON"] = akka => Node(akka).AddHocon(Own, HoconAddMode.Append).AddHocon("a = b", HoconAddMode.Prepend),
@@ -42,6 +44,7 @@ public sealed class AppDefaultsSpec : IDisposable
     [InlineData("a node", "SleepingScheduler", typeof(LoggerFactoryLogger))]
     [InlineData("a client", "SleepingScheduler", typeof(LoggerFactoryLogger))]
     [InlineData("Akka's scheduler", nameof(HashedWheelTimerScheduler), typeof(LoggerFactoryLogger))]
+    [InlineData("Akka's scheduler after the recommended settings", nameof(HashedWheelTimerScheduler), typeof(LoggerFactoryLogger))]
     [InlineData("HOCON before", nameof(TestScheduler), typeof(DefaultLogger))]
     [InlineData("prepended HOCON", nameof(TestScheduler), typeof(DefaultLogger))]
     [InlineData("appended HOCON", nameof(TestScheduler), typeof(DefaultLogger))]

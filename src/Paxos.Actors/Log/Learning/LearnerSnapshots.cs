@@ -65,7 +65,7 @@ internal sealed class LearnerSnapshots
     }
 
     /// <summary>Restarts the learner if another try may read a snapshot. Otherwise, reports the damage to its supervisor.</summary>
-    public void GiveUp()
+    public void RestartOrReportDamage()
     {
         if (store.MayBeIntact)
         {

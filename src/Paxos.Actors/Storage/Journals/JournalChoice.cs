@@ -28,7 +28,7 @@ internal readonly record struct JournalChoice(string Plugin, bool WantsSegments)
     private static bool IsSqlConfigured(ActorSystem system) => system.Settings.Config.GetConfig(SqlSection) is var section
         && (AppDataOptions.AreNamedFor(system, section) || Differs(section.Root, PaxosSettings.Defaults().GetValue(SqlSection)));
 
-    // Akka.Persistence.Sql was the default when such a node began without the setting.
+    // The file does not say which plugin has written it, and a node of 0.4.0 without the setting ran on Akka.Persistence.Sql.
     private static bool HasOnlySqliteFile(DataDirectory directory) =>
         directory.IsFormed && File.Exists(directory.JournalFile) && !Directory.Exists(directory.SegmentDirectory);
 
