@@ -58,7 +58,7 @@ public sealed class GracefulStopSpec
         gateway.Tell(new PutEphemeral<int>("worker", 1, holder), holder);
     }
 
-    private static async Task<int> HeldAsync(IPaxos paxos) =>
+    private static async Task<int> HeldAsync(PaxosExtension paxos) =>
         (await paxos.ListLocksAsync()).Items.Count + (await paxos.Registers.RangeAsync("worker")).Items.Count;
 
     private static void AddNode(IHostApplicationBuilder app) => app.Services.AddPaxos().AddAkka("shop", akka => akka.WithPaxos(options =>
