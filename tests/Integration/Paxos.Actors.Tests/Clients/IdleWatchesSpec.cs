@@ -70,7 +70,8 @@ public sealed class IdleWatchesSpec
             .Select(next => next.Kind).Take(4).ToListAsync(end.Token).AsTask();
 
         // After the second write, the watch is still in the newer half of the history.
-        foreach (var key in new[] { "other", "other", "k" })
+        string[] keys = ["other", "other", "k"];
+        foreach (var key in keys)
         {
             await VirtualTime.DelayAsync(TimeSpan.FromSeconds(42));
             await store.WriteAsync(key, new byte[1]);
