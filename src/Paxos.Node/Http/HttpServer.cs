@@ -109,7 +109,7 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         }.Map(app);
         if (setup.Registers is { } registers)
         {
-            var leaders = new LeaderCheck(decisions, setup.Time);
+            var leaders = new LeaderCheck(() => LeaderCheck.AllGroupsAreLed(decisions.Status), setup.Time);
             var watch = new RegisterWatch(registers, leaders.HasLeader, setup.LogRules, setup.Time, app.Lifetime.ApplicationStopping);
             new RegisterRoutes(registers, watch).Map(app);
         }

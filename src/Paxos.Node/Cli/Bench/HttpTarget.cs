@@ -1,5 +1,4 @@
 using Paxos.Actors.Registers;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Cli;
 

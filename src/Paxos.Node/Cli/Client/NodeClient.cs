@@ -6,7 +6,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Paxos.Node.Hosting;
-using Paxos.Node.Http;
 using Paxos.Node.Primitives;
 using Paxos.Remoting.Security;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Paxos.Actors.Registers;
-using Paxos.Node.Http;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Node.Cli;
@@ -67,7 +66,7 @@ internal sealed class RegisterClient(NodeClient node)
         return node.SendAsync(
             () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(RegisterRoutes.All + query)),
             async (response, token) =>
-                response.StatusCode == HttpStatusCode.OK && await response.Content.ReadFromJsonAsync(Json.Http.RangeDocument, token) is { } range
+                response.StatusCode == HttpStatusCode.OK && await response.Content.ReadFromJsonAsync(DataJson.Http.RangeDocument, token) is { } range
                     ? new Answer.Page(range)
                     : null,
             isWrite: false,
@@ -76,9 +75,9 @@ internal sealed class RegisterClient(NodeClient node)
 
     public Task<Answer> TransactAsync(Uri endpoint, TransactionDocument transaction, string? idempotencyKey, CancellationToken ct)
     {
-        var body = JsonSerializer.SerializeToUtf8Bytes(transaction, Json.Compact.TransactionDocument);
+        var body = JsonSerializer.SerializeToUtf8Bytes(transaction, DataJson.Compact.TransactionDocument);
         return node.SendAsync<RegisterTransactionResult>(
-            endpoint, new(HttpMethod.Post, MultiKeyRoutes.Transactions, Json.Http.RegisterTransactionResult, idempotencyKey, body), ct);
+            endpoint, new(HttpMethod.Post, MultiKeyRoutes.Transactions, DataJson.Http.RegisterTransactionResult, idempotencyKey, body), ct);
     }
 
     public static string PathOf(string key) => RegisterRoutes.Prefix + RequestTarget.Encode(key);

@@ -1,5 +1,3 @@
-using Paxos.Node.Http;
-
 namespace Paxos.Node.Cli;
 
 /// <summary>

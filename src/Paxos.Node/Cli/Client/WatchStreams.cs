@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Paxos.Actors.Registers;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Cli;
 
@@ -124,7 +123,7 @@ internal sealed class WatchStreams(NodeClient node, string keyOrPrefix, bool isP
     // Returns null, or why the stream is of no use.
     private async Task<Answer.Unsettled?> TakeAsync(StreamItem item, bool mayRepeat)
     {
-        if (JsonSerializer.Deserialize(item.Data, Json.Http.RegisterDocument) is not { } register
+        if (JsonSerializer.Deserialize(item.Data, DataJson.Http.RegisterDocument) is not { } register
             || (register.Revision ?? item.Id) is not { } revision)
             return new Answer.Unreachable("the server there is not a paxos node");
         // A numeric id marks the last event of a reset.

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Paxos.Actors.Registers;
-using Paxos.Node.Http;
 using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Serialization.Metadata;
 using Paxos.Coordination;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Cli;
 
@@ -14,7 +13,7 @@ internal static class ListCommand
     public static Command Create() => new(
         Name, "List decisions, locks, leases, elections or sessions. For registers, use 'paxos get --prefix'")
     {
-        Of("decisions", "with their values", Json.Http.DecisionPage, page => page.Items.Select(item => $"{item.Name} {item.Value}"), page => page.Next),
+        Of("decisions", "with their values", DataJson.Http.DecisionPage, page => page.Items.Select(item => $"{item.Name} {item.Value}"), page => page.Next),
         OfLeases("locks"),
         OfLeases("leases"),
         OfLeases("elections"),
@@ -23,10 +22,10 @@ internal static class ListCommand
 
     /// <summary>Returns the command <c>paxos PARENT NAME</c>.</summary>
     public static Command OfSessions(string parent, string name) =>
-        Of(Sessions, "with their keys", Json.Http.SessionPage, page => page.Items.Select(Line), page => page.Next, parent, name);
+        Of(Sessions, "with their keys", DataJson.Http.SessionPage, page => page.Items.Select(Line), page => page.Next, parent, name);
 
     private static Command OfLeases(string kind) =>
-        Of(kind, "with their holders and waiters", Json.Http.LeasePage, page => page.Items.Select(Line), page => page.Next);
+        Of(kind, "with their holders and waiters", DataJson.Http.LeasePage, page => page.Items.Select(Line), page => page.Next);
 
     /// <param name="lines">Returns one line for each item.</param>
     private static Command Of<TPage>(

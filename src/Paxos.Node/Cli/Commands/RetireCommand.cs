@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Paxos.Node.Http;
 using Paxos.Node.Primitives;
 using Paxos.Protocol.SingleDecree;
 
@@ -41,7 +40,7 @@ internal static class RetireCommand
             + (range.Below is null ? "" : $"&below={Uri.EscapeDataString(range.Below)}")
             + (isForced ? "&force=true" : "")
             + (isDryRun ? "&dry-run=true" : "");
-        var request = new JsonRequest<RetirementDocument>(HttpMethod.Delete, target, Json.Http.RetirementDocument);
+        var request = new JsonRequest<RetirementDocument>(HttpMethod.Delete, target, DataJson.Http.RetirementDocument);
         using var client = run.Connect();
         var outcome = await EndpointRound.RunAsync(
             client, run.Endpoints, (node, each) => client.SendAsync(node, request, each), SurveyTime, isRead: isDryRun, ct);

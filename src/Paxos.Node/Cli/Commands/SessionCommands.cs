@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Paxos.Node.Http;
 using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
@@ -29,7 +28,7 @@ internal static class SessionCommands
             async (parsed, run, ct) =>
             {
                 var query = parsed.GetValue(timeout) is { } time ? string.Create(CultureInfo.InvariantCulture, $"?timeout={time.TotalSeconds}") : "";
-                var request = new JsonRequest<SessionDocument>(HttpMethod.Post, MultiKeyRoutes.Sessions + query, Json.Http.SessionDocument);
+                var request = new JsonRequest<SessionDocument>(HttpMethod.Post, MultiKeyRoutes.Sessions + query, DataJson.Http.SessionDocument);
                 return (await run.AskAsync(request, session => [$"{session.Id}"], ct)).Code;
             },
             Name);
@@ -46,7 +45,7 @@ internal static class SessionCommands
             [id, every],
             async (parsed, run, ct) =>
             {
-                var request = new JsonRequest<SessionDocument>(HttpMethod.Put, PathOf(parsed.GetRequiredValue(id)), Json.Http.SessionDocument);
+                var request = new JsonRequest<SessionDocument>(HttpMethod.Put, PathOf(parsed.GetRequiredValue(id)), DataJson.Http.SessionDocument);
                 using var node = run.Connect();
                 var renewal = new SessionRenewal(node, run.Endpoints, request, parsed.GetValue(every));
                 var (code, _) = await run.ReportAsync(request, await renewal.RunAsync(ct), _ => []);
@@ -109,7 +108,7 @@ internal static class SessionCommands
             async (parsed, run, ct) =>
             {
                 var request = new JsonRequest<DeletedDocument>(
-                    HttpMethod.Delete, PathOf(parsed.GetRequiredValue(id)), Json.Http.DeletedDocument, RegisterClient.NewIdempotencyKey());
+                    HttpMethod.Delete, PathOf(parsed.GetRequiredValue(id)), DataJson.Http.DeletedDocument, RegisterClient.NewIdempotencyKey());
                 return (await run.AskAsync(request, answer => [$"{answer.Deleted}"], ct)).Code;
             },
             Name);

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Paxos.Actors.Registers;
-using Paxos.Node.Http;
 using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
@@ -23,7 +22,7 @@ internal static class TransactionCommand
                 var body = await ReadAsync(run.Terminal, parsed.GetRequiredValue(file), ct);
                 var transaction = Parse(body);
                 var request = new JsonRequest<RegisterTransactionResult>(
-                    HttpMethod.Post, MultiKeyRoutes.Transactions, Json.Http.RegisterTransactionResult, RegisterClient.NewIdempotencyKey(), body);
+                    HttpMethod.Post, MultiKeyRoutes.Transactions, DataJson.Http.RegisterTransactionResult, RegisterClient.NewIdempotencyKey(), body);
                 var (code, result) = await run.AskAsync(request, result => Lines(transaction, result), ct);
                 return result is { Succeeded: false } ? ExitCode.ConditionFalse : code;
             });

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Paxos.Actors.Registers;
-using Paxos.Node.Http;
 using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Registers;
-using Paxos.Node.Http;
 using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
@@ -89,7 +88,7 @@ internal static class WriteCommands
             return await DeletePreview.PrintAsync(run, prefix, ct);
         var path = isTokensOnly ? MultiKeyRoutes.Fences : RegisterRoutes.All;
         var request = new JsonRequest<DeletedDocument>(
-            HttpMethod.Delete, $"{path}?prefix={Uri.EscapeDataString(prefix)}&all={isAll}", Json.Http.DeletedDocument, RegisterClient.NewIdempotencyKey());
+            HttpMethod.Delete, $"{path}?prefix={Uri.EscapeDataString(prefix)}&all={isAll}", DataJson.Http.DeletedDocument, RegisterClient.NewIdempotencyKey());
         return (await run.AskAsync(request, answer => [$"{answer.Deleted}"], ct)).Code;
     }
 

@@ -1,18 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
-using Paxos.Actors.Decisions;
-using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
-using Paxos.Coordination;
 using Paxos.Verification.Rendering;
 using Paxos.ZooKeeper.Apache;
 
 namespace Paxos.Node.Http;
 
 [JsonSerializable(typeof(ActivityDocument))]
-[JsonSerializable(typeof(RegisterDocument))]
-[JsonSerializable(typeof(RangeDocument))]
 [JsonSerializable(typeof(User))]
 [JsonSerializable(typeof(PermissionsDocument))]
 [JsonSerializable(typeof(UsersDocument))]
@@ -20,14 +14,6 @@ namespace Paxos.Node.Http;
 [JsonSerializable(typeof(ImportTarget))]
 [JsonSerializable(typeof(ScenariosDocument))]
 [JsonSerializable(typeof(Animation))]
-[JsonSerializable(typeof(TransactionDocument))]
-[JsonSerializable(typeof(RegisterTransactionResult))]
-[JsonSerializable(typeof(SessionPage))]
-[JsonSerializable(typeof(DeletedDocument))]
-[JsonSerializable(typeof(SessionDocument))]
-[JsonSerializable(typeof(DecisionPage))]
-[JsonSerializable(typeof(RetirementDocument))]
-[JsonSerializable(typeof(LeasePage))]
 internal sealed partial class Json : JsonSerializerContext
 {
     public static Json Http { get; } =
@@ -36,20 +22,4 @@ internal sealed partial class Json : JsonSerializerContext
     /// <summary>Leaves out fields that are null.</summary>
     public static Json Compact { get; } =
         new(new JsonSerializerOptions(AdminJson.Plain(indented: false)) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
-
-    /// <summary>Refuses unknown and repeated fields.</summary>
-    public static Json Strict => field ??= new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
-    {
-        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-        AllowDuplicateProperties = false,
-        AllowTrailingCommas = true,
-        ReadCommentHandling = JsonCommentHandling.Skip,
-    });
-
-    /// <summary>Writes the response of a <see cref="Handler"/>.</summary>
-    public static async Task<Problem?> AnswerAsync<T>(HttpContext context, T document, JsonTypeInfo<T> type)
-    {
-        await context.Response.WriteAsJsonAsync(document, type, cancellationToken: context.RequestAborted);
-        return null;
-    }
 }

@@ -9,10 +9,6 @@ internal sealed record ScenarioDocument(string Name, string Title, string? Proto
 
 internal sealed record ScenariosDocument(IReadOnlyList<ScenarioDocument> Items);
 
-/// <param name="Retired">False: it was a dry run.</param>
-/// <inheritdoc cref="Actors.Decisions.Decision.Retirement"/>
-internal sealed record RetirementDocument(string Prefix, string? Below, bool Retired, long Count, string? Newest, string? Refusal);
-
 internal sealed record UsersDocument(IReadOnlyList<User> Users);
 
 /// <summary>All permissions of a user. A missing list is empty.</summary>

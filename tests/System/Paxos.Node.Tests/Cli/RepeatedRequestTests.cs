@@ -121,7 +121,7 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
         await using var first = await ProxyAsync(async context =>
         {
             await asked.Task.WaitAsync(context.RequestAborted);
-            await context.Response.WriteAsJsonAsync(new SessionDocument(1), Json.Http.SessionDocument);
+            await context.Response.WriteAsJsonAsync(new SessionDocument(1), DataJson.Http.SessionDocument);
         });
         await using var second = await ProxyAsync(context =>
         {
@@ -142,7 +142,7 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
             switch (Interlocked.Increment(ref count))
             {
                 case 1:
-                    await context.Response.WriteAsJsonAsync(new SessionDocument(1), Json.Http.SessionDocument);
+                    await context.Response.WriteAsJsonAsync(new SessionDocument(1), DataJson.Http.SessionDocument);
                     break;
                 case 2:
                     await overtaken.Task.WaitAsync(context.RequestAborted);

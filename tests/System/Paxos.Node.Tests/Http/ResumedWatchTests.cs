@@ -114,7 +114,7 @@ public sealed class ResumedWatchTests : RegisterServer
             for (var i = 0; i < events && (until.Key is null || Values.GetValueOrDefault(until.Key) != until.Value); i++)
             {
                 var (name, data) = await source.NextAsync();
-                var item = JsonSerializer.Deserialize(data, Json.Http.RegisterDocument)!;
+                var item = JsonSerializer.Deserialize(data, DataJson.Http.RegisterDocument)!;
                 if (name == "reset" && item.Revision != resetAt)
                 {
                     Values.Clear();

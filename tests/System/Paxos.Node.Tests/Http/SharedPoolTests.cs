@@ -30,14 +30,14 @@ public sealed class SharedPoolTests
         var largest = LargestRental(() =>
         {
             using var writer = new Utf8JsonWriter(pipe.Writer);
-            JsonSerializer.Serialize(writer, answer, Json.Http.RegisterTransactionResult);
+            JsonSerializer.Serialize(writer, answer, DataJson.Http.RegisterTransactionResult);
         });
 
         Assert.InRange(largest, 0, SocketBuffers.BufferBytes);
         pipe.Writer.Complete();
         Assert.True(pipe.Reader.TryRead(out var written));
         Assert.Equal(JsonSerializer.Serialize(answer, JsonSerializerOptions.Web), Encoding.UTF8.GetString(written.Buffer));
-        var read = JsonSerializer.Deserialize(written.Buffer.ToArray(), Json.Http.RegisterTransactionResult)!;
+        var read = JsonSerializer.Deserialize(written.Buffer.ToArray(), DataJson.Http.RegisterTransactionResult)!;
         Assert.Equal(value, read.Results[0].Value!.Value.ToArray());
     }
 

@@ -1,5 +1,4 @@
 using System.Text;
-using Paxos.Node.Http;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Node.Tests.Http;

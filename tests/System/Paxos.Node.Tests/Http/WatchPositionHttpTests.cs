@@ -65,7 +65,7 @@ public sealed class WatchPositionHttpTests
         while (events.Count < count)
         {
             var (name, data) = await source.NextAsync();
-            events.Add($"{name} {JsonSerializer.Deserialize(data, Json.Http.RegisterDocument)!.Key}");
+            events.Add($"{name} {JsonSerializer.Deserialize(data, DataJson.Http.RegisterDocument)!.Key}");
         }
         return string.Join(", ", events);
     }

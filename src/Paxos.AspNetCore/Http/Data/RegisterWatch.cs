@@ -3,7 +3,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Sends the changes of registers as server-sent events.</summary>
 /// <param name="hasLeader">Without a leader, this node receives no changes.</param>

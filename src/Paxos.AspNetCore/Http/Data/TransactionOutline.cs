@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>
 /// Checks a transaction's JSON without building it. Its objects need far more memory than its text, and do not tell null from absent.

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Paxos.Actors.Log;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>
 /// The headers with which a client says that another node may have a copy of its request. The log then does not apply the request if it may

@@ -1,4 +1,4 @@
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>
 /// Refuses the watch of a browser's <c>EventSource</c> so that it connects again. Any status but 200 would end it for good (HTML Living

@@ -2,7 +2,7 @@ using System.Globalization;
 using Microsoft.Net.Http.Headers;
 using Paxos.Actors.Registers;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Serves <c>/v1/registers/{key}</c> for one register, and <c>/v1/registers</c> for all registers with a prefix.</summary>
 internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch watch)
@@ -41,7 +41,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
         var page = await registers.RangeAsync(
             prefix, RequestTarget.Parameter(context, "after"), RegisterInputs.Limit(context), ConsistencyOf(context), context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Key.Length + item.Value.Length));
-        await context.Response.WriteAsJsonAsync(RangeDocument.From(page), Json.Http.RangeDocument, cancellationToken: context.RequestAborted);
+        await context.Response.WriteAsJsonAsync(RangeDocument.From(page), DataJson.Http.RangeDocument, cancellationToken: context.RequestAborted);
         return null;
     }
 

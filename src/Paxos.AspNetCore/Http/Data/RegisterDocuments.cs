@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 using Paxos.Actors.Registers;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>A register in JSON.</summary>
 /// <param name="Value">In base64. Null: the register does not exist.</param>

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>
 /// Writes the same text as the default converter, but needs no large buffer. Such a buffer would come from .NET's shared pool, which keeps

@@ -1,4 +1,4 @@
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <param name="Deleted">The number of registers or fencing tokens.</param>
 internal sealed record DeletedDocument(long Deleted);

@@ -4,7 +4,7 @@ using Paxos.Actors.Reception;
 using Paxos.Actors.Users;
 using Paxos.Coordination;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Serves the lists of decisions, locks, leases and elections, page by page.</summary>
 internal sealed class ListRoutes(IPaxos paxos)
@@ -29,7 +29,7 @@ internal sealed class ListRoutes(IPaxos paxos)
         var (prefix, after, limit) = PagingOf(context);
         var page = await paxos.ListDecisionsAsync(prefix, after, limit, context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Name.Length + item.Value.Length));
-        return await Json.AnswerAsync(context, page, Json.Http.DecisionPage);
+        return await DataJson.AnswerAsync(context, page, DataJson.Http.DecisionPage);
     }
 
     private async Task<Problem?> LeasesAsync(HttpContext context, string kind)
@@ -40,6 +40,6 @@ internal sealed class ListRoutes(IPaxos paxos)
             return Problem.NotFound("This node has no locks, leases and elections, because paxos.leases is off.");
         var page = await LeaseLists.ListAsync(paxos, kind, prefix, after, limit, context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Name.Length + item.Value.Length + item.Waiters.Sum(waiter => waiter.Length)));
-        return await Json.AnswerAsync(context, page, Json.Http.LeasePage);
+        return await DataJson.AnswerAsync(context, page, DataJson.Http.LeasePage);
     }
 }

@@ -4,7 +4,11 @@ using Paxos.Actors.Users;
 using Paxos.Protocol.SingleDecree;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
+
+/// <param name="Retired">False: it was a dry run.</param>
+/// <inheritdoc cref="Actors.Decisions.Decision.Retirement"/>
+internal sealed record RetirementDocument(string Prefix, string? Below, bool Retired, long Count, string? Newest, string? Refusal);
 
 /// <summary>Serves the deletion of a range of decisions.</summary>
 internal sealed class RetirementRoute(IPaxos paxos, AuditLog audit)
@@ -23,6 +27,6 @@ internal sealed class RetirementRoute(IPaxos paxos, AuditLog audit)
         var what = UntrustedText.Printable($"retired {new RetiredRange(prefix, below)}", int.MaxValue);
         var found = await (isDryRun ? call : audit.RecordAsync(context, what, call, _ => true));
         var document = new RetirementDocument(prefix, below, Retired: !isDryRun, found.Count, found.Newest, found.Refusal);
-        return await Json.AnswerAsync(context, document, Json.Http.RetirementDocument);
+        return await DataJson.AnswerAsync(context, document, DataJson.Http.RetirementDocument);
     }
 }

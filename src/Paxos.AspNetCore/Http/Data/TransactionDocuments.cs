@@ -3,7 +3,7 @@ using System.Text.Json;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>A transaction in JSON. An unknown field is an error, because ignoring it might drop a condition.</summary>
 internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IReadOnlyList<StepDocument?>? Then, IReadOnlyList<StepDocument?>? Else)
@@ -56,7 +56,7 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
     // .NET's shared pool, which then keeps such a buffer for each thread.
     private static TransactionDocument? Read(byte[] text)
     {
-        var type = Json.Strict.TransactionDocument;
+        var type = DataJson.Strict.TransactionDocument;
         try
         {
             return JsonSerializer.Deserialize(text, type);

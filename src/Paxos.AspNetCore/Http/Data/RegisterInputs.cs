@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Reads the inputs that several routes share. An invalid one causes an <see cref="ArgumentException"/>.</summary>
 internal static class RegisterInputs

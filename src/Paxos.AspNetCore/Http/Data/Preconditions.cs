@@ -2,7 +2,7 @@ using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
 using Paxos.Actors.Registers;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>
 /// The headers If-Match and If-None-Match of a request for a register (RFC 9110, section 13). Null: the header is missing.

@@ -3,10 +3,10 @@ using Paxos.Actors;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <param name="stopping">Ends the waits.</param>
-internal sealed class DecisionRoute(IDecisions decisions, TimeProvider time, CancellationToken stopping)
+internal sealed class DecisionRoute(IDecisionCalls decisions, TimeProvider time, CancellationToken stopping)
 {
     public const string Prefix = "/v1/decisions/";
     public const string DecidedHeader = "Paxos-Decided";

@@ -2,7 +2,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Estimates the size of a transaction's answer before the transaction is proposed.</summary>
 internal static class TransactionReads

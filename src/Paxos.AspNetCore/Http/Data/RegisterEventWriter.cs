@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Paxos.Actors.Registers;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Writes server-sent events. A client resumes after the last <c>id</c> that it received.</summary>
 /// <param name="allTakePositions">False: a node of 0.4.0 may get the next request, and refuses any id but a revision.</param>
@@ -76,7 +76,7 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
     }
 
     private static string Format(string id, string name, RegisterDocument document) =>
-        $"{id}event: {name}\ndata: {JsonSerializer.Serialize(document, Json.Http.RegisterDocument)}\n\n";
+        $"{id}event: {name}\ndata: {JsonSerializer.Serialize(document, DataJson.Http.RegisterDocument)}\n\n";
 
     /// <param name="frame">The whole event, but with an empty value.</param>
     private async Task WriteInPiecesAsync(string frame, ReadOnlyMemory<byte> value, CancellationToken ct)

@@ -3,7 +3,7 @@ using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Serves transactions, prefix deletes and sessions.</summary>
 internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
@@ -39,7 +39,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         if (prefix.Length == 0 && !isAll)
             return Problem.BadRequest("The prefix is empty. To delete everything, add all=true.");
         var count = await delete(prefix, RegisterInputs.IdempotencyKey(context), context.RequestAborted);
-        return await Json.AnswerAsync(context, new DeletedDocument(count), Json.Http.DeletedDocument);
+        return await DataJson.AnswerAsync(context, new DeletedDocument(count), DataJson.Http.DeletedDocument);
     }
 
     private static ulong SessionOf(HttpContext context) => RegisterInputs.Number("session", RequestTarget.Rest(context));
@@ -64,7 +64,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
             memory.ReserveForApplied(readBytes);
         else
             memory.Reserve(readBytes);
-        return await Json.AnswerAsync(context, result, Json.Http.RegisterTransactionResult);
+        return await DataJson.AnswerAsync(context, result, DataJson.Http.RegisterTransactionResult);
     }
 
     private async Task<Problem?> ListAsync(HttpContext context)
@@ -74,7 +74,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         var limit = Math.Min(RegisterInputs.Limit(context), SessionPage.MaxItems);
         var page = SessionPage.Of(await registers.Calls.ListSessionsAsync(after, limit + 1, context.RequestAborted), limit);
         RequestMemory.Of(context).Reserve(page.Items.Sum(session => session.Keys.Sum(key => key.Length)));
-        return await Json.AnswerAsync(context, page, Json.Http.SessionPage);
+        return await DataJson.AnswerAsync(context, page, DataJson.Http.SessionPage);
     }
 
     private async Task<Problem?> OpenAsync(HttpContext context)
@@ -85,19 +85,19 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         var id = await StoreOf(context).CreateSessionAsync((ulong)Math.Ceiling(seconds * TimeSpan.MillisecondsPerSecond), context.RequestAborted);
         context.Response.StatusCode = StatusCodes.Status201Created;
         context.Response.Headers.Location = $"{Sessions}/{id}";
-        return await Json.AnswerAsync(context, new SessionDocument(id), Json.Http.SessionDocument);
+        return await DataJson.AnswerAsync(context, new SessionDocument(id), DataJson.Http.SessionDocument);
     }
 
     private async Task<Problem?> RenewAsync(HttpContext context)
     {
         var id = SessionOf(context);
         await StoreOf(context).RenewSessionAsync(id, context.RequestAborted);
-        return await Json.AnswerAsync(context, new SessionDocument(id), Json.Http.SessionDocument);
+        return await DataJson.AnswerAsync(context, new SessionDocument(id), DataJson.Http.SessionDocument);
     }
 
     private async Task<Problem?> CloseAsync(HttpContext context)
     {
         var count = await StoreOf(context).CloseSessionAsync(SessionOf(context), RegisterInputs.IdempotencyKey(context), context.RequestAborted);
-        return await Json.AnswerAsync(context, new DeletedDocument(count), Json.Http.DeletedDocument);
+        return await DataJson.AnswerAsync(context, new DeletedDocument(count), DataJson.Http.DeletedDocument);
     }
 }
