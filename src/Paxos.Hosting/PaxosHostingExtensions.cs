@@ -184,6 +184,16 @@ public static class PaxosHostingExtensions
         return services;
     }
 
+    /// <summary>
+    /// Campaigns while the host runs, and runs <typeparamref name="T"/> whenever this process leads. Each term resolves it from its own
+    /// scope. The actor system must have <c>WithPaxos</c> or <c>WithPaxosClient</c>.
+    /// </summary>
+    /// <remarks>A repeated call has no effect. A class with two elections runs once for each.</remarks>
+    /// <param name="election">The name of the election, which is the same in all processes.</param>
+    /// <exception cref="ArgumentException">Another class has this election, so one of the two would never run.</exception>
+    public static IServiceCollection AddLeaderService<T>(this IServiceCollection services, string election)
+        where T : class, ILeaderService => LeaderCandidates.Add<T>(services, election).AddPaxos();
+
     private static IPaxos RealPaxos(IServiceProvider provider) =>
         RegisteredGateway.PaxosOf(provider.GetRequiredService<ActorSystem>()) ?? throw Missing("WithPaxos or WithPaxosClient");
 

@@ -3,5 +3,4 @@ global using Akka.Hosting;
 global using Paxos.Actors;
 global using Paxos.Actors.Exceptions;
 global using Paxos.Actors.Registers;
-global using Paxos.Coordination;
 global using Paxos.Hosting;

@@ -11,5 +11,5 @@ internal static class OrderServices
             .WithPaxos(configuration.GetSection("Paxos"))
             .WithPaxosReadinessCheck()
             .WithActors((system, registry, resolver) => registry.Register<OrderDesk>(system.ActorOf(resolver.Props<OrderDesk>(), "desk"))))
-        .AddHostedService<TruckDispatcher>();
+        .AddLeaderService<TruckDispatcher>("dispatcher");
 }

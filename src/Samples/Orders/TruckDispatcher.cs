@@ -21,48 +21,26 @@ internal sealed class LoggingWarehouse(ILogger<LoggingWarehouse> log) : IWarehou
     }
 }
 
-/// <summary>Runs in every copy of the service. The elected one sends a truck each second.</summary>
-internal sealed class TruckDispatcher(PaxosExtension paxos, IRegister<Truck> last, IWarehouse warehouse, ILogger<TruckDispatcher> log)
-    : BackgroundService
+/// <summary>Runs in the elected copy of the service, and sends a truck each second.</summary>
+internal sealed class TruckDispatcher(PaxosExtension paxos, IRegister<Truck> last, IWarehouse warehouse) : ILeaderService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public async Task RunAsync(ulong token, CancellationToken ct)
     {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await LeadAsync(paxos.Settings.Node.ToString(), stoppingToken);
-            }
-            // After a FormatException, no truck leaves until somebody corrects the register, because the next number is unknown.
-            catch (Exception e) when (
-                !stoppingToken.IsCancellationRequested && e is PaxosException or OperationCanceledException or FormatException)
-            {
-                log.LogWarning("The dispatcher campaigns again: {Reason}", e.Message);
-                await Task.Delay(Interval, stoppingToken);
-            }
-        }
-    }
-
-    private async Task LeadAsync(string self, CancellationToken stopping)
-    {
-        // Disposing resigns, so after an orderly stop the next copy leads at once.
-        await using var leadership = await paxos.Election("dispatcher").CampaignAsync(self, stopping);
-        using var leading = CancellationTokenSource.CreateLinkedTokenSource(stopping, leadership.Lost);
-        log.LogInformation("Copy {Node} sends the trucks.", self);
         while (true)
         {
-            var previous = await last.ReadAsync(leading.Token);
+            // After a FormatException, no truck leaves until somebody corrects the register, because the next number is unknown.
+            var previous = await last.ReadAsync(ct);
             if (previous is { Value: null })
                 throw new FormatException($"The register '{last.Key}' holds null at version {previous.Version}.");
-            var next = new Truck((previous?.Value.Number ?? 0) + 1, self);
-            await warehouse.SendTruckAsync(next.Number, leading.Token);
+            var next = new Truck((previous?.Value.Number ?? 0) + 1, paxos.Settings.Node.ToString());
+            await warehouse.SendTruckAsync(next.Number, ct);
             // The truck has left, so this write is not canceled. The fencing token refuses it if a later dispatcher has written. The
             // version refuses it if a former dispatcher has written since the read, and the next round then continues from that number.
-            var ifUnchanged = new RegisterOptions { Condition = new(previous?.Version ?? 0), FencingToken = leadership.Token };
+            var ifUnchanged = new RegisterOptions { Condition = new(previous?.Version ?? 0), FencingToken = token };
             await last.PutAsync(next, ifUnchanged, CancellationToken.None);
-            await Task.Delay(Interval, leading.Token);
+            await Task.Delay(Interval, ct);
         }
     }
 }

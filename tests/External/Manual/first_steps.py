@@ -4,6 +4,7 @@ import shutil
 import socket
 from pathlib import Path
 
+import flags_and_jobs
 from account import PACKED, Account
 from pages import Command, Mismatch, Page
 from terminal import Terminal
@@ -18,7 +19,8 @@ UP = re.compile(r'(paxos|--) up\b')
 
 def follow(account: Account, terminal: Terminal) -> None:
     for name, follow_page in [('README.md', readme), ('docs/guide/getting-started.md', getting_started),
-                              ('docs/guide/packages.md', packages), ('docs/guide/hosting.md', hosting), ('docs/guide/tls.md', tls)]:
+                              ('docs/guide/packages.md', packages), ('docs/guide/hosting.md', hosting), ('docs/guide/tls.md', tls),
+                              ('docs/guide/flags-and-jobs.md', flags_and_jobs.follow_page)]:
         print(f'== {name}')
         require_free_ports(PORTS)
         terminal.open(account.clone)

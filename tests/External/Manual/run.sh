@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Follows the manual in a fresh clone. It runs the commands as the pages have them, and compares the answers with those on the pages.
 # usage: tests/External/Manual/run.sh PART [COMMIT]
-#   first-steps  the README, getting-started.md, packages.md and hosting.md. Uses their ports, and leaves the packages in out/packages
+#   first-steps  the README, getting-started.md, packages.md, hosting.md, tls.md and flags-and-jobs.md. Uses their ports, and leaves the
+#                packages in out/packages
 #   specs        the specs of testkit.md and test-akka-cluster.md, and a second version of the packages. Needs out/packages
 #   other-apps   the order service, and a file-based app with the newest dependencies. Needs out/packages
 #   machines     the self-contained program with TLS on three hosts, which are network namespaces. Needs root

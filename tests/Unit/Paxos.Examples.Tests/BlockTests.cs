@@ -60,6 +60,7 @@ public sealed partial class BlockTests
         "docs/guide/changes.md" => ["global using Xunit;", manual.Read("tests/Integration/Paxos.TestKit.Tests/Changes/Old/Stock.cs")],
         "docs/guide/testkit.md" => ["global using Xunit;", .. OrderService(manual)],
         "docs/guide/test-akka-cluster.md" or "src/Paxos.TestKit/README.md" => ["global using Xunit;"],
+        "docs/guide/flags-and-jobs.md" => [manual.Read("src/Samples/Orders/OperatorToken.cs")],
         "docs/operations/app.md" => ["global using Paxos.Samples.Orders;", manual.Read("src/Samples/Orders/OperatorToken.cs")],
         "src/Paxos.TestKit.Hosting/README.md" => ["global using Paxos.Samples.Orders;", .. OrderService(manual)],
         "src/Paxos.Coordination/README.md" =>

@@ -41,6 +41,6 @@ public sealed class BadValueSpec
         Task<ClaimResult> ClaimAsync() => desk.Ask<ClaimResult>(new Claim("1", "ann"));
 
         bool HasLogged(string text) =>
-            cluster.Names.SelectMany(cluster.LogOf).Any(line => $"{line.Message}".Contains(text, StringComparison.Ordinal));
+            cluster.Names.SelectMany(cluster.LogOf).Any(line => $"{line.Message} {line.Cause}".Contains(text, StringComparison.Ordinal));
     });
 }
