@@ -1,4 +1,3 @@
-using Paxos.Actors;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;

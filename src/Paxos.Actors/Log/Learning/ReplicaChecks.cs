@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Event;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Membership;

@@ -1,5 +1,4 @@
 using Paxos.Actors.Exceptions;
-using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
 

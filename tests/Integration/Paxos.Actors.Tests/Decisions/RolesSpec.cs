@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
-using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
 

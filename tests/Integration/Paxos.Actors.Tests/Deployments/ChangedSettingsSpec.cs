@@ -1,6 +1,5 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
-using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 

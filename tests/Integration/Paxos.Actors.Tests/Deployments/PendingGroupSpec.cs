@@ -1,5 +1,4 @@
 using Paxos.Actors.Exceptions;
-using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Paxos.Actors.Exceptions;
-using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests.Deployments;

@@ -1,4 +1,3 @@
-using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 

@@ -1,6 +1,5 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 

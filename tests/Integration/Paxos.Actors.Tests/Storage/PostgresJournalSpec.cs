@@ -3,7 +3,6 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Postgres;
-using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;

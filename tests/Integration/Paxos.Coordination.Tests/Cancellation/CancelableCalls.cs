@@ -1,6 +1,4 @@
-using Paxos.Actors;
 using Paxos.Actors.Registers;
-using Paxos.Actors.StateMachines;
 
 namespace Paxos.Coordination.Tests.Cancellation;
 

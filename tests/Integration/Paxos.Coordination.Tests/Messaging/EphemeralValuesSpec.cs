@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Paxos.Coordination.Messaging;
 using static Paxos.Coordination.Tests.GatewayApp;
 

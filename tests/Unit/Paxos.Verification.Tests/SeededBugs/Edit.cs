@@ -1,7 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Text;
-using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Tests.SeededBugs;
 

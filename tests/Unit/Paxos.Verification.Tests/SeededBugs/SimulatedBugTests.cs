@@ -1,4 +1,3 @@
-using Paxos.Verification.Invariants;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.SeededBugs;
