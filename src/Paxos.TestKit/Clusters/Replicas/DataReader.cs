@@ -11,9 +11,12 @@ namespace Paxos.TestKit.Clusters;
 
 /// <summary>Hashes of an object's data. They are comparable only within one process.</summary>
 /// <param name="Public">Covers the values that only public members lead to.</param>
-/// <param name="Private">Covers the other values. 0: there are none.</param>
+/// <param name="Listed">
+/// Covers the public values below a member such as an <c>IReadOnlyList</c>. Null: such a member has a class that is no collection of .NET.
+/// </param>
+/// <param name="Private">Covers all values that are not in <paramref name="Public"/>. 0: there are none.</param>
 /// <param name="HasUnordered">True if the data has a collection whose order means nothing.</param>
-internal readonly record struct DataPrint(long Public, long Private, bool HasUnordered);
+internal readonly record struct DataPrint(long Public, long? Listed, long Private, bool HasUnordered);
 
 /// <param name="IsPublic">True for a public field, and for the field of a public property without code.</param>
 internal sealed record DataField(FieldInfo Field, bool IsPublic)
@@ -45,6 +48,7 @@ internal sealed class DataReader
     // The objects on the current path, because data may refer to itself.
     private readonly HashSet<object> open = new(ReferenceEqualityComparer.Instance);
     private bool hasUnordered;
+    private bool hasOwnSequence;
 
     public int Values { get; private set; }
 
@@ -52,7 +56,7 @@ internal sealed class DataReader
     public DataPrint? Read(object owner, DataField[] fields)
     {
         var sum = ReadFields(owner, fields);
-        return Values > MaxValues ? null : new DataPrint(sum.Public, sum.Private, hasUnordered);
+        return Values > MaxValues ? null : new(sum.Public, hasOwnSequence ? null : sum.Listed, sum.Listed + sum.Private, hasUnordered);
     }
 
     private Sum ReadFields(object owner, DataField[] fields)
@@ -72,8 +76,12 @@ internal sealed class DataReader
         Values++;
         var sum = value is null ? Sum.Of(0) : ReadValue(value, declared);
         // A restore may give such a member another class, such as a JsonElement, or a list in place of an iterator.
-        var isLoose = declared == typeof(object) || (declared.IsInterface && ShapeOf(declared).IsLoose);
-        return isLoose ? sum.Hidden : sum;
+        if (declared == typeof(object))
+            return sum.Hidden;
+        if (!declared.IsInterface || !ShapeOf(declared).IsLoose)
+            return sum;
+        hasOwnSequence |= value is not null && (value is byte[] || ShapeOf(value.GetType()).Item is null);
+        return sum.InList;
     }
 
     private Sum ReadValue(object value, Type declared)
@@ -116,16 +124,22 @@ internal sealed class DataReader
 
     private static Shape ShapeOf(Type type) => Shapes.GetOrAdd(type, static type => new Shape(Nullable.GetUnderlyingType(type) ?? type));
 
-    private readonly record struct Sum(long Public, long Private)
+    private readonly record struct Sum(long Public, long Listed, long Private)
     {
-        public Sum Hidden => new(0, Public + Private);
+        public Sum Hidden => new(0, 0, Public + Listed + Private);
 
-        public static Sum Of(long hash) => new(Mix(hash, -2), 0);
+        public Sum InList => new(0, Public + Listed, Private);
 
-        public static Sum operator +(Sum left, Sum right) => new(left.Public + right.Public, left.Private + right.Private);
+        public static Sum Of(long hash) => new(Mix(hash, -2), 0, 0);
+
+        public static Sum operator +(Sum left, Sum right) =>
+            new(left.Public + right.Public, left.Listed + right.Listed, left.Private + right.Private);
 
         /// <summary>Ties the values to each other and to a position, so that a sum does not hide an exchange.</summary>
-        public Sum At(int position) => new(Public == 0 ? 0 : Mix(Public, position), Private == 0 ? 0 : Mix(Private + Public, position));
+        public Sum At(int position) => new(
+            Public == 0 ? 0 : Mix(Public, position),
+            Listed == 0 ? 0 : Mix(Listed + Public, position),
+            Private == 0 ? 0 : Mix(Private + Listed + Public, position));
 
         private static long Mix(long hash, int position)
         {

@@ -25,8 +25,10 @@ internal sealed record StatePrint(Type Machine, ulong? OwnHash, DataPrint? Data,
             return true;
         if (Machine != other.Machine || (Data, other.Data) is not ({ } own, { } theirs))
             return false;
-        return own.Public != theirs.Public || (own.Private != theirs.Private && (Snapshot, other.Snapshot) is ({ } bytes, { } others)
-            && (own.HasUnordered || theirs.HasUnordered ? bytes.InAnyOrder != others.InAnyOrder : bytes.Exact != others.Exact));
+        if (own.Public != theirs.Public || (own.Listed is { } listed && theirs.Listed is { } otherListed && listed != otherListed))
+            return true;
+        return own.Private != theirs.Private && (Snapshot, other.Snapshot) is ({ } bytes, { } others)
+            && (own.HasUnordered || theirs.HasUnordered ? bytes.InAnyOrder != others.InAnyOrder : bytes.Exact != others.Exact);
     }
 }
 

@@ -56,7 +56,7 @@ internal sealed class ReplicaComparison(int seed, Action<SpecFailedException>? o
             throw new SpecFailedException(difference);
     }
 
-    /// <summary>Compares the last states, however large they are. No replica may be applying an entry.</summary>
+    /// <summary>Compares the last states, even if that is costly. No replica may be applying an entry.</summary>
     public void End()
     {
         lock (gate)

@@ -23,6 +23,7 @@ public sealed class ComparedReplicasSpec
     [InlineData("gives out the first seat of a set", "different results")]
     [InlineData("stores the first seat of a set", "different states")]
     [InlineData("stores the first key of a dictionary", "different states")]
+    [InlineData("lists the seats of a set", "different states")]
     [InlineData("has a codec that loses data", "Freeze or Restore")]
     [InlineData("stores its own number in a field", "different states")]
     [InlineData("restores a field only in part", "Freeze or Restore")]
@@ -36,6 +37,7 @@ public sealed class ComparedReplicasSpec
 
     [Theory]
     [InlineData("sorts its seats")]
+    [InlineData("lists its seats in a class that a restore replaces")]
     [InlineData("writes its own number into its snapshots")]
     public Task Snapshots_and_caches_may_differ_between_replicas(string machine) => VirtualTime.RunAsync(Once, () => UseAsync(machine));
 
@@ -112,6 +114,8 @@ public sealed class ComparedReplicasSpec
         // All replicas share this object.
         public static readonly Seats All = new(Names, Names.ToImmutableDictionary(row => row, _ => Names), Sum: 0);
 
+        public IReadOnlyList<string> Order { get; init; } = [];
+
         [JsonIgnore]
         public int Cache { get; init; }
 
@@ -123,11 +127,13 @@ public sealed class ComparedReplicasSpec
     {
         public override int Apply(int command, in Context context)
         {
-            var seat = kind.Contains("of a set") ? State.Free.First()
+            var seat = kind.Contains("first seat of a set") ? State.Free.First()
                 : kind.Contains("of a dictionary") ? State.Rows.Keys.First()
                 : State.Free.Min(StringComparer.Ordinal)!;
             var added = kind == "stores its own number" ? own : command;
             State = State with { Free = State.Free.Remove(seat), Rows = State.Rows.Remove(seat), Sum = State.Sum + added, Cache = own };
+            if (kind.StartsWith("lists", StringComparison.Ordinal))
+                State = State with { Order = kind.Contains("of a set") ? State.Free.ToList() : new ArraySegment<string>([seat]) };
             return kind.StartsWith("answers", StringComparison.Ordinal) ? own
                 : kind.StartsWith("gives", StringComparison.Ordinal) ? (seat[0] * 10) + seat[1]
                 : 0;
