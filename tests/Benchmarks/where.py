@@ -23,13 +23,13 @@ FRAMES = [
     ("Raft's server", r"RaftServerActor|Protocol\.Raft"),
     ("the duties of the log's roles", r"StoringDuties|LeadingDuties"),
     ("the node's client of its log", r"LogClientActor|Protocol\.Log\.LogClient::"),
-    ("calls of apps", r"Actors\.Clients"),
+    ("calls of apps", r"Actors\.(Clients|Reception|ClientWire)"),
     ("encoding", r"Actors\.Wire|Google\.Protobuf"),
-    ("remoting", r"Akka\.Remote|DotNetty|Remoting\.(Connection|Frame)|System\.Net\.Sockets|tcp_|sock_|net_rx|sendmsg|recvmsg"),
-    ("clients' own", r"Paxos\.Node\.Bench|Registers\.ReplicatedRegisters"),
+    ("remoting", r"Akka\.Remote|DotNetty|Remoting\.Sockets|System\.Net\.Sockets|tcp_|sock_|net_rx|sendmsg|recvmsg"),
+    ("clients' own", r"Paxos\.Node\.Cli|Registers\.ReplicatedRegisters"),
     ("threads that look for work",
-     r"LowLevelLifoSemaphore|LowLevelSpinWaiter|sched_yield|PortableThreadPool|futex|schedule$|do_sys_poll|Remoting\.SameThreadWatchdog"),
-    ("actors: mailboxes, dispatching", r"Akka\.Actor|Akka\.Dispatch|Remoting\.SameThread|Helios"),
+     r"LowLevelLifoSemaphore|LowLevelSpinWaiter|sched_yield|PortableThreadPool|futex|schedule$|do_sys_poll|SameThreadWatchdog"),
+    ("actors: mailboxes, dispatching", r"Akka\.Actor|Akka\.Dispatch|Remoting\.(SameThread|Dispatch)|Helios"),
 ]
 # The first two patterns of thread names are tried before the frames, and the others after them.
 THREADS = [

@@ -42,6 +42,11 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
         return RegisterReply.FromProto(reply);
     }
 
+    public Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) => throw OnlyOnMember();
+
+    public Task<IReadOnlyList<ulong>> FindSessionsAsync(string user, Func<string, bool> matches, CancellationToken ct) =>
+        throw OnlyOnMember();
+
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
         new RemoteWatch<RegisterEvent>(
@@ -49,6 +54,8 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
             .RunAsync(keyOrPrefix, isPrefix, after, mode, ct);
 
     public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix) => client.SourceOf(keyOrPrefix, isPrefix);
+
+    private static NotSupportedException OnlyOnMember() => new("Only a member can list sessions.");
 
     // A restore can bring back older rules, or older members. They refuse the command, and the next one asks first.
     private async Task<Value> KeepingAsync(Task<Value> put)

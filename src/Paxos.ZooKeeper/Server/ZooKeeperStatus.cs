@@ -1,4 +1,4 @@
-namespace Paxos.ZooKeeper;
+namespace Paxos.ZooKeeper.Server;
 
 /// <summary>What a node does for ZooKeeper's clients.</summary>
 /// <param name="IsServing">False: there is no leader, so the node closes their connections or lets them only read.</param>

@@ -28,7 +28,8 @@ internal static class SessionCommands
             async (parsed, run, ct) =>
             {
                 var query = parsed.GetValue(timeout) is { } time ? string.Create(CultureInfo.InvariantCulture, $"?timeout={time.TotalSeconds}") : "";
-                var request = new JsonRequest<SessionDocument>(HttpMethod.Post, MultiKeyRoutes.Sessions + query, DataJson.Http.SessionDocument);
+                var request = new JsonRequest<SessionDocument>(
+                    HttpMethod.Post, MultiKeyRoutes.Sessions + query, DataJson.Http.SessionDocument);
                 return (await run.AskAsync(request, session => [$"{session.Id}"], ct)).Code;
             },
             Name);
@@ -45,7 +46,8 @@ internal static class SessionCommands
             [id, every],
             async (parsed, run, ct) =>
             {
-                var request = new JsonRequest<SessionDocument>(HttpMethod.Put, PathOf(parsed.GetRequiredValue(id)), DataJson.Http.SessionDocument);
+                var request = new JsonRequest<SessionDocument>(
+                    HttpMethod.Put, PathOf(parsed.GetRequiredValue(id)), DataJson.Http.SessionDocument);
                 using var node = run.Connect();
                 var renewal = new SessionRenewal(node, run.Endpoints, request, parsed.GetValue(every));
                 var (code, _) = await run.ReportAsync(request, await renewal.RunAsync(ct), _ => []);
