@@ -163,7 +163,7 @@ public sealed class PaxosCluster : IAsyncDisposable
         return crashed.CrashAsync();
     }
 
-    /// <summary>Stops a node as an app does. Its coordinated shutdown releases locks and sessions, and hands over leaderships.</summary>
+    /// <summary>Stops a node as an app does. It serves until its actors have stopped, so they can release their locks.</summary>
     public Task StopAsync(string node)
     {
         var stopped = Running(node);

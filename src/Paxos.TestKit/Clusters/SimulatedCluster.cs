@@ -272,7 +272,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// <summary>Crashes a node if it is up, and drops what its disk has not synced. The seed decides which parts of that survive.</summary>
     public Task LosePowerAsync(string node) => cluster.LosePowerAsync(Node(node));
 
-    /// <summary>Stops a process as an app does. Its coordinated shutdown releases locks and sessions, and hands over leaderships.</summary>
+    /// <summary>Stops a process as an app does. It serves until its actors have stopped, so they can release their locks.</summary>
     public Task StopAsync(string name) => cluster.StopAsync(Started(name));
 
     /// <inheritdoc cref="PaxosCluster.RestartAsync"/>

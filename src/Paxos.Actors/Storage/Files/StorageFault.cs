@@ -45,7 +45,10 @@ internal static class StorageFault
     public static string WithoutStore(string file) =>
         $"Without it, the node does not know what is decided. {WayBack($"the file, and {Path.GetFileName(file)}-wal if there was one,")}";
 
-    public static string MoveCommand(string directory, string to) => $"'paxos journal move {directory} --to {to} --config FILE'";
+    public static string MoveCommand(string directory, string to) => $"'paxos journal move {ShellWord(directory)} --to {to} --config FILE'";
+
+    /// <summary>Returns the text as one argument of a command that the user may paste.</summary>
+    public static string ShellWord(string text) => text.Contains(' ') ? $"\"{text}\"" : text;
 
     public static bool IsDamage(Exception? exception) => Any(
         exception,

@@ -46,7 +46,7 @@ internal static class SegmentSetup
             Logging.GetLogger(system, typeof(SegmentSetup)).Info(
                 "The logs stay in {0}. To move them, stop the node and run 'paxos journal move {1} --to {2}'.",
                 hasSegments ? folder : file,
-                Path.GetDirectoryName(file),
+                StorageFault.ShellWord(Path.GetDirectoryName(file)!),
                 hasSegments ? "sqlite" : "segments");
         }
         if (!hasSegments)
@@ -89,7 +89,7 @@ internal static class SegmentSetup
             throw new PaxosConfigurationException(
                 $"The logs of this node are in {directory.SegmentDirectory}, but {plugin} is a journal outside the data directory. Go back to "
                 + "the earlier settings. 'paxos journal move --to sqlite' moves the logs to journal.db. For PostgreSQL or MariaDB, run "
-                + $"'paxos journal move {Path.GetDirectoryName(directory.JournalFile)} --to database --config FILE'.");
+                + $"{StorageFault.MoveCommand(Path.GetDirectoryName(directory.JournalFile)!, "database")}.");
         }
     }
 

@@ -1,3 +1,5 @@
+using Paxos.Actors.Storage;
+
 namespace Paxos.Node.Cli;
 
 /// <summary>Starts this program again as it was started: with its own executable, or with dotnet.</summary>
@@ -12,7 +14,7 @@ internal static class Launcher
     public static string CommandLine(IEnumerable<string> arguments)
     {
         IEnumerable<string> words = IsDotnet ? ["dotnet", Nearer(Assembly)] : [Nearer(Program)];
-        return string.Join(' ', words.Concat(arguments).Select(Quoted));
+        return string.Join(' ', words.Concat(arguments).Select(StorageFault.ShellWord));
     }
 
     private static bool IsDotnet => Path.GetFileNameWithoutExtension(Program) == "dotnet";
@@ -24,6 +26,4 @@ internal static class Launcher
             return path;
         return relative.Contains(Path.DirectorySeparatorChar) ? relative : Path.Combine(".", relative);
     }
-
-    private static string Quoted(string word) => word.Contains(' ') ? $"\"{word}\"" : word;
 }

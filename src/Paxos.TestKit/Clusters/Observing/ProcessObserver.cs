@@ -79,7 +79,7 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
             LockEvent.FoundHeld => ($"checks '{name}': held with the token {token}", Moment.LockChecked),
             LockEvent.FoundLost => ($"checks '{name}': not held", (Moment?)null),
             LockEvent.Released => ($"releases '{name}'", null),
-            _ => ($"loses '{name}', which it did not renew in time", null),
+            _ => ($"loses '{name}', which it has not renewed", null),
         };
         Tell(text, isNotable: what == LockEvent.Lost || (what == LockEvent.Granted && facts.FollowsLostHolder(name)));
         if (moment is not null)

@@ -42,7 +42,7 @@ internal static class VirtualSettings
         {string.Join('\n', Dispatchers.Select(OnLoop))}
         """;
 
-    /// <summary>The phases in which a real node or client releases the app's locks and sessions, as HOCON.</summary>
+    /// <summary>The phases in which a real node or client lets the app release its locks and sessions, as HOCON.</summary>
     public static readonly string ShutdownPhases =
         $"akka.coordinated-shutdown {{ {PaxosExtension.RemotingConfig().GetConfig("akka.coordinated-shutdown").Root} }}";
 
