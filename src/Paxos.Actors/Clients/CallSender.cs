@@ -163,7 +163,7 @@ internal sealed class CallSender(
         call.Copies++;
         return new Proto.Call(call.Call)
         {
-            RepeatedWithinMs = RepeatedWithinMs,
+            RepeatedWithinMs = call.Call.RepeatedWithinMs + RepeatedWithinMs,
             AgeMs = call.Call.IsNumbered ? 1 + (ulong)(now - call.SentAt).TotalMilliseconds : 0,
         };
     }

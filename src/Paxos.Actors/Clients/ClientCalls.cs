@@ -27,7 +27,6 @@ internal sealed class ClientCalls
 
     private readonly IActorRef actor;
     private readonly KnownCluster cluster;
-    private readonly string clusterName;
     private readonly ConcurrentDictionary<string, IdleWatches> idleWatches = new(StringComparer.Ordinal);
     private readonly CancellationToken ended;
 
@@ -35,7 +34,7 @@ internal sealed class ClientCalls
     public ClientCalls(ActorSystem system, ClientSettings settings, TimeProvider? clock)
     {
         cluster = new KnownCluster();
-        clusterName = settings.Cluster;
+        ClusterName = settings.Cluster;
         actor = system.ActorOf(PaxosClientActor.Props(settings, cluster), ActorName);
         var ending = new CancellationTokenSource();
         ended = ending.Token;
@@ -45,6 +44,11 @@ internal sealed class ClientCalls
     }
 
     public SessionContext Sessions { get; }
+
+    public string ClusterName { get; }
+
+    /// <summary>True if a member answers, and names a leader.</summary>
+    public bool KnowsLeader => cluster.Missing is null;
 
     /// <summary>The node of an app with paxos.cluster-role. An orchestrator must see the app as ready only if that node is.</summary>
     public AwaitedNode? OwnNode { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
@@ -59,7 +63,7 @@ internal sealed class ClientCalls
     public ulong Rules => cluster.Rules;
 
     /// <inheritdoc cref="IMachineCalls.Source"/>
-    public WatchSource? SourceOf(string machine) => Lineage is { } lineage ? WatchSource.OfMachine(clusterName, lineage, machine) : null;
+    public WatchSource? SourceOf(string machine) => Lineage is { } lineage ? WatchSource.OfMachine(ClusterName, lineage, machine) : null;
 
     /// <inheritdoc cref="IRegisterCalls.SourceOf"/>
     public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix)
@@ -70,7 +74,7 @@ internal sealed class ClientCalls
         var group = (isPrefix ? layout?.GroupOfPrefix(keyOrPrefix) : layout?.GroupOf(keyOrPrefix)) is { } index
             ? RegisterGroups.NameOf(index).ToString()
             : null;
-        return WatchSource.OfRegisters(clusterName, lineage, group, keyOrPrefix, isPrefix);
+        return WatchSource.OfRegisters(ClusterName, lineage, group, keyOrPrefix, isPrefix);
     }
 
     /// <inheritdoc cref="IPaxos.ReadyAsync"/>
@@ -178,8 +182,9 @@ internal sealed class ClientCalls
     {
         ct.ThrowIfCancellationRequested();
         ThrowIfEnded();
-        // The other commands renew or close something, which may happen twice.
-        call.IsNumbered = isLimited && call.CallCase is Proto.Call.CallOneofCase.Command or Proto.Call.CallOneofCase.MachineCommand;
+        // The other commands renew or close something, which may happen twice. A number says nothing of a copy that another process sent.
+        call.IsNumbered = isLimited && call.RepeatedWithinMs == 0
+            && call.CallCase is Proto.Call.CallOneofCase.Command or Proto.Call.CallOneofCase.MachineCommand;
         var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal };
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);

@@ -23,6 +23,9 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) };
+        // The call may wait in this client before it is sent.
+        if (idempotencyKey is not null && options.RepeatedWithinMs > 0)
+            call.RepeatedWithinMs = options.RepeatedWithinMs + (ulong)Context.OperationTimeout.TotalMilliseconds;
         if (command is RegisterCommand.Put { KeepsLifetime: true })
             return KeepingAsync(client.ApplyAsync(call, idempotencyKey, options.Generation, ct));
         // These commands are safe to retry at another member.

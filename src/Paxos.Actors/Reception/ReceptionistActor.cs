@@ -214,10 +214,10 @@ internal sealed class ReceptionistActor(
             // A retry may have overtaken a late copy, and the log may have forgotten its idempotency key by now. A call's number detects
             // only the client's own resends. The app's retry, or the withdrawal of a lock request, reuses the key under a new number.
             // For a copy that arrives in time, the number is enough.
-            if (isLate)
-                call.RepeatedWithinMs = calls.LateRepeatedWithinMs + (nowMs - calls.FreshUntilMs);
-            else if (call.IsNumbered)
+            if (call.IsNumbered)
                 call.RepeatedWithinMs = 0;
+            if (isLate)
+                call.RepeatedWithinMs += calls.LateRepeatedWithinMs + (nowMs - calls.FreshUntilMs);
             try
             {
                 if (refusal is not null)
