@@ -30,6 +30,13 @@ public sealed class PaxosByRole : IExtension
 
     /// <exception cref="PaxosConfigurationException">A setting is wrong, or the data directory cannot be used.</exception>
     public static PaxosByRole For(ActorSystem system) => system.WithExtension<PaxosByRole, PaxosByRoleProvider>();
+
+    /// <summary>Returns what the app calls, with or without roles. Null: the system has no Paxos.</summary>
+    internal static IPaxos? CallerIn(ActorSystem system) =>
+        system.TryGetExtension<PaxosByRole>(out var byRole) ? byRole.Client
+        : system.TryGetExtension<PaxosExtension>(out var node) ? node
+        : system.TryGetExtension<PaxosClient>(out var client) ? client
+        : null;
 }
 
 /// <summary>Creates the extension once for each actor system.</summary>

@@ -2,8 +2,8 @@ using Akka.Actor;
 using Akka.Event;
 using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.Extensions.DependencyInjection;
-using Paxos.Actors;
-using Paxos.Actors.Exceptions;
+using Microsoft.Extensions.Hosting;
+using Paxos.Actors.Registers;
 using Paxos.AspNetCore.Http;
 
 namespace Paxos.AspNetCore;
@@ -24,30 +24,67 @@ public static class PaxosEndpoints
     /// <exception cref="InvalidOperationException">The app has not called <c>AddAuthorization</c>.</exception>
     public static IEndpointConventionBuilder MapPaxosAdmin(this IEndpointRouteBuilder app, string policy)
     {
-        ArgumentException.ThrowIfNullOrWhiteSpace(policy);
-        var services = app.ServiceProvider;
-        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IPolicyEvaluator)) == false)
-            throw new InvalidOperationException($"MapPaxosAdmin needs the policy '{policy}'. Add it with AddAuthorizationBuilder.");
-        var routes = app.MapGroup(Prefix).ExcludeFromDescription();
-        new StatusRoutes(() => Node().Status)
+        var (routes, paxos) = (MapPrefix(app, policy, nameof(MapPaxosAdmin)), new AppPaxos(app.ServiceProvider));
+        new StatusRoutes(() => paxos.Node.Status)
         {
-            Cluster = () => NodeOrNull()?.Settings.Cluster,
-            WhyRestartIsNeeded = () => NodeOrNull()?.WhyRestartIsNeeded,
+            Cluster = () => paxos.NodeOrNull?.Settings.Cluster,
+            WhyRestartIsNeeded = () => paxos.NodeOrNull?.WhyRestartIsNeeded,
         }.Map(routes);
-        new MemberRoutes(() => Node().Members, () => Node().Status, new AuditLog(line => Log().Info("{0}", line))).Map(routes);
-        new BackupRoute((stream, ct) => Node().BackupAsync(stream, ct), (stream, ct) => Node().BackupLastCopyAsync(stream, ct)).Map(routes);
-        routes.Map("/v1/{**rest}", Problem.NotFound("An app serves only the status, the members, self-healing and backups.").WriteAsync);
-        new PolicyGuard(policy, bug => Log().Error(bug, "A request below {0} has failed.", Prefix)).Apply(routes);
+        new MemberRoutes(() => paxos.Node.Members, () => paxos.Node.Status, AuditOf(paxos)).Map(routes);
+        new BackupRoute((stream, ct) => paxos.Node.BackupAsync(stream, ct), (stream, ct) => paxos.Node.BackupLastCopyAsync(stream, ct))
+            .Map(routes);
+        MapOtherPaths(routes);
+        new PolicyGuard(policy, paxos.LogBug).Apply(routes);
         return routes;
-
-        // Not before a request, because the first use starts the actor system.
-        PaxosExtension? NodeOrNull() =>
-            services.GetRequiredService<ActorSystem>().TryGetExtension<PaxosExtension>(out var node) ? node : null;
-
-        PaxosExtension Node() => NodeOrNull()
-            ?? throw new NotAppliedException(NotAppliedReason.NotMember, "This instance of the app does not run a Paxos node. "
-              + "Send the request to an instance that does.");
-
-        ILoggingAdapter Log() => Logging.GetLogger(services.GetRequiredService<ActorSystem>(), typeof(PaxosEndpoints));
     }
+
+    /// <summary>
+    /// Maps the routes of <c>paxos node</c> for registers, transactions, watches, sessions, decisions and the lists of locks, leases and
+    /// elections below <c>/paxos</c>. The app may be a member or a client, and its services must include its <see cref="ActorSystem"/>.
+    /// </summary>
+    /// <param name="policy">
+    /// The name of an authorization policy that each request must meet, also with <c>AllowAnonymous</c>. A caller who meets it may read,
+    /// change and delete all registers, and make and retire all decisions.
+    /// </param>
+    /// <inheritdoc cref="MapPaxosAdmin" path="/exception"/>
+    public static IEndpointConventionBuilder MapPaxosData(this IEndpointRouteBuilder app, string policy)
+    {
+        var (routes, paxos) = (MapPrefix(app, policy, nameof(MapPaxosData)), new AppPaxos(app.ServiceProvider));
+        var time = app.ServiceProvider.GetService<TimeProvider>() ?? TimeProvider.System;
+        var stopping = app.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var leaders = new LeaderCheck(() => paxos.HasLeader, time);
+        var watch = new RegisterWatch(() => paxos.Calls.Registers, leaders.HasLeader, () => paxos.LogRules, time, stopping);
+        var data = routes.MapGroup("");
+        new RegisterRoutes(() => paxos.Calls.Registers, watch).Map(
+            data, new MultiKeyRoutes(() => (ReplicatedRegisters)paxos.Calls.Registers, () => (ReplicatedRegisters)paxos.Node.Registers));
+        new DecisionRoute(new PaxosDecisions(() => paxos.Calls), time, stopping).Map(data);
+        new ListRoutes(() => paxos.Calls).Map(data, new RetirementRoute(() => paxos.Calls, AuditOf(paxos)));
+        new DataRequests(paxos).Apply(data);
+        // The CLI probes this path before each command. MapPaxosAdmin has it too, but without the clock that a write needs.
+        new StatusRoutes(() => paxos.Node.Status)
+        {
+            Cluster = () => paxos.Cluster,
+            WhyRestartIsNeeded = () => paxos.NodeOrNull?.WhyRestartIsNeeded,
+            AddLiveHeaders = RepeatHeaders.AddClock,
+        }.MapLive(routes.MapGroup("").WithOrder(-1).WithMetadata(new PolicyGuard.SharedPath()));
+        MapOtherPaths(routes).WithOrder(1);
+        AppMiddleware.Bypass(routes);
+        new PolicyGuard(policy, paxos.LogBug).Apply(routes);
+        return routes;
+    }
+
+    private static RouteGroupBuilder MapPrefix(IEndpointRouteBuilder app, string policy, string method)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(policy);
+        if (app.ServiceProvider.GetService<IServiceProviderIsService>()?.IsService(typeof(IPolicyEvaluator)) == false)
+            throw new InvalidOperationException($"{method} needs the policy '{policy}'. Add it with AddAuthorizationBuilder.");
+        return app.MapGroup(Prefix).ExcludeFromDescription();
+    }
+
+    private static IEndpointConventionBuilder MapOtherPaths(RouteGroupBuilder routes) => routes.Map(
+        "/v1/{**rest}",
+        Problem.NotFound("An app serves only the status, the members, self-healing and backups with MapPaxosAdmin, "
+            + "and its registers, decisions and lists with MapPaxosData.").WriteAsync);
+
+    private static AuditLog AuditOf(AppPaxos paxos) => new(line => paxos.Log.Info("{0}", line));
 }

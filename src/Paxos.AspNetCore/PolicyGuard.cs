@@ -18,6 +18,7 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
     {
         var route = endpoint.RequestDelegate!;
         endpoint.RequestDelegate = context => ServeAsync(context, route);
+        endpoint.Metadata.Add(this);
         // Not IAuthorizeData, with which the routes would fail in an app without the middleware.
         endpoint.Metadata.Add(new AuthorizationPolicyBuilder().RequireAssertion(AdmitsAsync).Build());
         // The output cache ignores Cache-Control. After its base policies, it applies the last policy and the last attribute.
@@ -59,6 +60,29 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
         // A browser adds the operator's cookies to such a request.
         if (WebOrigin.IsForeign(context.Request))
             return Problem.Forbidden("A web page of another site may not use these routes.");
+        var user = context.User;
+        if (await CheckPolicyAsync(context) is not { } refusal)
+            return null;
+        foreach (var hidden in HiddenGuards(context))
+        {
+            // A policy with its own schemes replaces the user.
+            context.User = user;
+            if (await hidden.CheckPolicyAsync(context) is null)
+                return null;
+        }
+        return refusal;
+    }
+
+    private IEnumerable<PolicyGuard> HiddenGuards(HttpContext context) =>
+        context.GetEndpoint() is RouteEndpoint own && own.Metadata.GetMetadata<SharedPath>() is not null
+            ? context.RequestServices.GetRequiredService<EndpointDataSource>().Endpoints
+                .Where(other => (other as RouteEndpoint)?.RoutePattern.RawText == own.RoutePattern.RawText)
+                .SelectMany(other => other.Metadata.OfType<PolicyGuard>())
+                .Except([this])
+            : [];
+
+    private async Task<Problem?> CheckPolicyAsync(HttpContext context)
+    {
         var services = context.RequestServices;
         if (await services.GetRequiredService<IAuthorizationPolicyProvider>().GetPolicyAsync(policyName) is not { } policy)
             return Problem.Forbidden($"These routes are closed, because the app has no authorization policy '{policyName}'.");
@@ -67,6 +91,9 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
         var detail = $"The request does not meet the app's authorization policy '{policyName}'. Check --token-file or --certificate.";
         return result.Succeeded ? null : result.Challenged ? Problem.Unauthenticated(detail) : Problem.Forbidden(detail);
     }
+
+    /// <summary>Marks an endpoint that hides another one with the same path, and so admits the callers of that one too.</summary>
+    internal sealed class SharedPath;
 
     /// <summary>The middleware asks the request's services how to refuse. The app's own handler may redirect.</summary>
     private sealed class RefusalServices(IServiceProvider app, Problem refusal) : IServiceProvider, IAuthorizationMiddlewareResultHandler

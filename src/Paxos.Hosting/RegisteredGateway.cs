@@ -20,11 +20,7 @@ internal sealed class RegisteredGateway : IExtension
     }
 
     /// <summary>Returns what the app calls. Null: the system has no Paxos.</summary>
-    public static IPaxos? PaxosOf(ActorSystem system) =>
-        system.TryGetExtension<PaxosByRole>(out var byRole) ? byRole.Client
-        : system.TryGetExtension<PaxosExtension>(out var node) ? node
-        : system.TryGetExtension<PaxosClient>(out var client) ? client
-        : null;
+    public static IPaxos? PaxosOf(ActorSystem system) => PaxosByRole.CallerIn(system);
 
     internal sealed class Provider : ExtensionIdProvider<RegisteredGateway>
     {

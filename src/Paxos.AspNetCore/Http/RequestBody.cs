@@ -39,7 +39,7 @@ internal static class RequestBody
     private static async Task<byte[]?> ReadWithinAsync(HttpContext context, int limit)
     {
         var request = context.Request;
-        // An app does not count the bytes, because its routes take only small bodies.
+        // The admin routes of an app do not count the bytes, because they take only small bodies.
         var memory = context.Features.Get<RequestMemory>();
         if (request.ContentLength is { } length)
         {

@@ -41,6 +41,9 @@ internal sealed class Resource
     /// <summary>Returns null if no endpoint matches the request.</summary>
     public static Resource? Of(HttpContext context) => context.GetEndpoint()?.Metadata.GetMetadata<Resource>();
 
+    /// <summary>Compares letter case and a trailing slash too, which the router ignores.</summary>
+    public bool Matches(string path) => IsPrefix ? path.StartsWith(Path, StringComparison.Ordinal) : path == Path;
+
     public Resource GetAndHead(Handler handler, RequestInputs? inputs = null) => On(handler, inputs, HttpMethods.Get, HttpMethods.Head);
 
     public Resource Get(Handler handler) => On(handler, null, HttpMethods.Get);
@@ -85,9 +88,7 @@ internal sealed class Resource
             var path = httpContext.Request.Path.Value!;
             for (var i = 0; i < candidates.Count; i++)
             {
-                var matches = candidates[i].Endpoint.Metadata.GetMetadata<Resource>() is { } resource
-                    && (resource.IsPrefix ? path.StartsWith(resource.Path, StringComparison.Ordinal) : path == resource.Path);
-                if (!matches)
+                if (candidates[i].Endpoint.Metadata.GetMetadata<Resource>()?.Matches(path) != true)
                     candidates.SetValidity(i, false);
             }
             return Task.CompletedTask;

@@ -20,10 +20,16 @@ internal sealed class StatusRoutes(Func<NodeStatus> status)
 
     public Action<IHeaderDictionary> AddLiveHeaders { get; init; } = _ => { };
 
+    /// <summary>Refuses a request for another cluster. This process may have taken over the address since the caller's probe.</summary>
+    public static Problem? RefuseForeign(HttpRequest request, string cluster) =>
+        request.Headers.TryGetValue(ClusterHeader, out var meant) && meant != cluster ? Problem.OtherCluster(cluster) : null;
+
+    public void MapLive(IEndpointRouteBuilder app) => Resource.Map(app, Live, Rule.Open).GetAndHead(SayLiveAsync);
+
     public void Map(IEndpointRouteBuilder app)
     {
         Resource.Map(app, Status, Rule.User).GetAndHead(ReadAsync);
-        Resource.Map(app, Live, Rule.Open).GetAndHead(SayLiveAsync);
+        MapLive(app);
         Resource.Map(app, Ready, Rule.Open)
             .GetAndHead(async context => NotReady(status().WithoutPendingGroups()) ?? await WriteAsync(context, "ready\n"));
     }

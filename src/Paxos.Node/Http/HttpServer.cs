@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Paxos.Actors.Registers;
 using Paxos.Node.Primitives;
 using Paxos.Remoting.Sockets;
 
@@ -90,12 +91,12 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
 
     private static void MapEndpoints(WebApplication app, HttpSetup setup)
     {
-        var (decisions, audit) = (setup.Decisions, new AuditLog(setup.Audit));
+        var (decisions, audit, stopping) = (setup.Decisions, new AuditLog(setup.Audit), app.Lifetime.ApplicationStopping);
         PageRoutes.Map(app);
         OpenApiRoute.Map(app);
         ZooKeeperRoutes.Map(app, setup.ZooKeeper);
         new ScenarioRoutes().Map(app);
-        new DecisionRoute(decisions, setup.Time, app.Lifetime.ApplicationStopping).Map(app);
+        new DecisionRoute(decisions, setup.Time, stopping).Map(app);
         // The name never changes, and a liveness probe must not wait for a status.
         var cluster = decisions.Status.Cluster;
         new StatusRoutes(() => decisions.Status)
@@ -105,16 +106,17 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
                 : null,
             Cluster = () => cluster,
             WhyRestartIsNeeded = setup.WhyRestartIsNeeded,
-            AddLiveHeaders = headers => headers[RepeatHeaders.Clock] = RepeatHeaders.ReadClock(),
+            AddLiveHeaders = RepeatHeaders.AddClock,
         }.Map(app);
         if (setup.Registers is { } registers)
         {
             var leaders = new LeaderCheck(() => LeaderCheck.AllGroupsAreLed(decisions.Status), setup.Time);
-            var watch = new RegisterWatch(registers, leaders.HasLeader, setup.LogRules, setup.Time, app.Lifetime.ApplicationStopping);
-            new RegisterRoutes(registers, watch).Map(app);
+            var watch = new RegisterWatch(() => registers, leaders.HasLeader, setup.LogRules, setup.Time, stopping);
+            var multiKey = registers is ReplicatedRegisters replicated ? new MultiKeyRoutes(() => replicated, () => replicated) : null;
+            new RegisterRoutes(() => registers, watch).Map(app, multiKey);
         }
         if (setup.Lists is { } lists)
-            new ListRoutes(lists).Map(app, new RetirementRoute(lists, audit));
+            new ListRoutes(() => lists).Map(app, new RetirementRoute(() => lists, audit));
         if (setup.Members is { } members)
             new MemberRoutes(() => members, () => decisions.Status, audit).Map(app);
         if (setup.Users is { } users)

@@ -15,14 +15,15 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
     public async Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
         Responses.Protect(context);
-        if ((clients.Refuse(context) ?? browsers.Refuse(context.Request) ?? RefuseForeign(context.Request)) is { } problem)
+        var problem = clients.Refuse(context) ?? browsers.Refuse(context.Request) ?? StatusRoutes.RefuseForeign(context.Request, Cluster);
+        if (problem is not null)
         {
-            await RefuseAsync(context, problem);
+            await EventSourceRetry.RefuseAsync(context, problem);
         }
         else if (!pages.Sent(context.Request) || !NodePages.Admit(context))
         {
             await AnswerAsync(context, next);
-            clients.Count(context.Response.StatusCode);
+            clients.Bodies.Count(context.Response.StatusCode);
         }
     }
 
@@ -37,18 +38,11 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
             await next(context);
     }
 
-    private static Task RefuseAsync(HttpContext context, Problem problem) =>
-        EventSourceRetry.AppliesTo(context.Request, problem) ? EventSourceRetry.WriteAsync(context, problem) : problem.WriteAsync(context);
-
-    // This process may have taken over the address since the caller's probe.
-    private Problem? RefuseForeign(HttpRequest request) =>
-        request.Headers.TryGetValue(StatusRoutes.ClusterHeader, out var meant) && meant != Cluster ? Problem.OtherCluster(Cluster) : null;
-
     private async Task AnswerAsync(HttpContext context, RequestDelegate next)
     {
         try
         {
-            using var memory = clients.Begin(context);
+            using var memory = clients.Bodies.Begin(context);
             var path = RequestTarget.Path(context);
             // The targets of OPTIONS * and CONNECT are not paths.
             if (!path.StartsWith('/'))
@@ -60,8 +54,7 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
             context.Request.Path = new PathString(path);
             await next(context);
         }
-        catch (PaxosException e) when (!context.Response.HasStarted && Problem.From(e) is { } problem
-            && EventSourceRetry.AppliesTo(context.Request, problem))
+        catch (PaxosException e) when (EventSourceRetry.RefusalFor(context, e) is { } problem)
         {
             await EventSourceRetry.WriteAsync(context, problem);
         }

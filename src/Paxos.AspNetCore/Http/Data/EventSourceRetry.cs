@@ -1,3 +1,5 @@
+using Paxos.Actors.Exceptions;
+
 namespace Paxos.AspNetCore.Http;
 
 /// <summary>
@@ -6,8 +8,16 @@ namespace Paxos.AspNetCore.Http;
 /// </summary>
 internal static class EventSourceRetry
 {
+    /// <summary>Returns the refusal with which <see cref="WriteAsync"/> answers this failure, or null.</summary>
+    public static Problem? RefusalFor(HttpContext context, PaxosException failure) =>
+        !context.Response.HasStarted && Problem.From(failure) is { } problem && AppliesTo(context.Request, problem) ? problem : null;
+
+    /// <summary>Answers any request with a refusal.</summary>
+    public static Task RefuseAsync(HttpContext context, Problem refusal) =>
+        AppliesTo(context.Request, refusal) ? WriteAsync(context, refusal) : refusal.WriteAsync(context);
+
     /// <summary>Returns true if the refusal is temporary, and the client accepts nothing but a stream, as an EventSource does.</summary>
-    public static bool AppliesTo(HttpRequest request, Problem refusal) =>
+    private static bool AppliesTo(HttpRequest request, Problem refusal) =>
         refusal.Status is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable
             or StatusCodes.Status504GatewayTimeout
         && request.Headers.Accept == RegisterWatch.ContentType

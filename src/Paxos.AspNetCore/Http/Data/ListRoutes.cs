@@ -7,7 +7,7 @@ using Paxos.Coordination;
 namespace Paxos.AspNetCore.Http;
 
 /// <summary>Serves the lists of decisions, locks, leases and elections, page by page.</summary>
-internal sealed class ListRoutes(IPaxos paxos)
+internal sealed class ListRoutes(Func<IPaxos> paxos)
 {
     private static readonly RequestInputs Paging = RequestInputs.Query("prefix", "after", "limit");
 
@@ -27,7 +27,7 @@ internal sealed class ListRoutes(IPaxos paxos)
     private async Task<Problem?> DecisionsAsync(HttpContext context)
     {
         var (prefix, after, limit) = PagingOf(context);
-        var page = await paxos.ListDecisionsAsync(prefix, after, limit, context.RequestAborted);
+        var page = await paxos().ListDecisionsAsync(prefix, after, limit, context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Name.Length + item.Value.Length));
         return await DataJson.AnswerAsync(context, page, DataJson.Http.DecisionPage);
     }
@@ -36,9 +36,9 @@ internal sealed class ListRoutes(IPaxos paxos)
     {
         var (prefix, after, limit) = PagingOf(context);
         CallerCheck.Demand(Caller.Of(context)?.User, Access.Read, kind + prefix, isPrefix: true);
-        if (paxos is ILeaseSource { Leases: null })
+        if (paxos() is ILeaseSource { Leases: null })
             return Problem.NotFound("This node has no locks, leases and elections, because paxos.leases is off.");
-        var page = await LeaseLists.ListAsync(paxos, kind, prefix, after, limit, context.RequestAborted);
+        var page = await LeaseLists.ListAsync(paxos(), kind, prefix, after, limit, context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Name.Length + item.Value.Length + item.Waiters.Sum(waiter => waiter.Length)));
         return await DataJson.AnswerAsync(context, page, DataJson.Http.LeasePage);
     }

@@ -6,7 +6,8 @@ using Paxos.Protocol.Log;
 namespace Paxos.AspNetCore.Http;
 
 /// <summary>Serves transactions, prefix deletes and sessions.</summary>
-internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
+/// <param name="ofMember">The registers of this process's node, because a client cannot list the sessions.</param>
+internal sealed class MultiKeyRoutes(Func<ReplicatedRegisters> registers, Func<ReplicatedRegisters> ofMember)
 {
     public const string Transactions = "/v1/transactions";
     public const string Sessions = "/v1/sessions";
@@ -44,7 +45,8 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
 
     private static ulong SessionOf(HttpContext context) => RegisterInputs.Number("session", RequestTarget.Rest(context));
 
-    private ReplicatedRegisters StoreOf(HttpContext context) => Caller.Restrict(context, registers).With(RepeatHeaders.OptionsOf(context));
+    private ReplicatedRegisters StoreOf(HttpContext context) =>
+        Caller.Restrict(context, registers()).With(RepeatHeaders.OptionsOf(context));
 
     private async Task<Problem?> TransactAsync(HttpContext context)
     {
@@ -56,7 +58,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         // The items of a long transaction, and their results, need several times the memory of their text.
         var itemBytes = ItemBytes * Math.Max(0, transaction.If.Count + transaction.Then.Count + transaction.Else.Count - FreeItems);
         // A refusal says that nothing was applied, so the answer needs its room before the transaction is proposed.
-        if (itemBytes + await TransactionReads.EstimateAsync(registers, transaction, context.RequestAborted) is > 0 and var expected)
+        if (itemBytes + await TransactionReads.EstimateAsync(registers(), transaction, context.RequestAborted) is > 0 and var expected)
             memory.Reserve(body.Length + expected);
         var result = await StoreOf(context).TransactAsync(transaction, key, context.RequestAborted);
         var readBytes = itemBytes + result.Results.Sum(found => found.Value?.Length ?? 0);
@@ -72,7 +74,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         CallerCheck.Demand(Caller.Of(context)?.User, Access.Admin, "", isPrefix: true);
         var after = RequestTarget.Parameter(context, "after") is { } id and not ("" or "0") ? RegisterInputs.Number("after", id) : 0;
         var limit = Math.Min(RegisterInputs.Limit(context), SessionPage.MaxItems);
-        var page = SessionPage.Of(await registers.Calls.ListSessionsAsync(after, limit + 1, context.RequestAborted), limit);
+        var page = SessionPage.Of(await ofMember().Calls.ListSessionsAsync(after, limit + 1, context.RequestAborted), limit);
         RequestMemory.Of(context).Reserve(page.Items.Sum(session => session.Keys.Sum(key => key.Length)));
         return await DataJson.AnswerAsync(context, page, DataJson.Http.SessionPage);
     }
@@ -84,7 +86,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
             return Problem.BadRequest($"timeout: '{Excerpt.Of(text)}' must be a duration between 1 second and 1 day.");
         var id = await StoreOf(context).CreateSessionAsync((ulong)Math.Ceiling(seconds * TimeSpan.MillisecondsPerSecond), context.RequestAborted);
         context.Response.StatusCode = StatusCodes.Status201Created;
-        context.Response.Headers.Location = $"{Sessions}/{id}";
+        context.Response.Headers.Location = $"{context.Request.PathBase}{Sessions}/{id}";
         return await DataJson.AnswerAsync(context, new SessionDocument(id), DataJson.Http.SessionDocument);
     }
 

@@ -5,7 +5,7 @@ using Paxos.Actors.Registers;
 namespace Paxos.AspNetCore.Http;
 
 /// <summary>Serves <c>/v1/registers/{key}</c> for one register, and <c>/v1/registers</c> for all registers with a prefix.</summary>
-internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch watch)
+internal sealed class RegisterRoutes(Func<IRegisterStore> registers, RegisterWatch watch)
 {
     public const string All = "/v1/registers";
     public const string Prefix = RequestTarget.Registers;
@@ -18,12 +18,12 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
     private static readonly string[] Consistencies = ["linearizable", "local"];
     private static readonly RequestInputs OnlyInWatch = new([], [RegisterWatch.LastEventId]);
 
-    public void Map(IEndpointRouteBuilder app)
+    /// <param name="multiKey">Null: the store has only single keys.</param>
+    public void Map(IEndpointRouteBuilder app, MultiKeyRoutes? multiKey)
     {
         var all = Resource.Map(app, All, Rule.Prefix)
             .GetAndHead(ListAsync, new(["prefix", "after", "limit", "consistency", "watch"], [RegisterWatch.LastEventId]));
-        if (registers is ReplicatedRegisters replicated)
-            new MultiKeyRoutes(replicated).Map(app, all);
+        multiKey?.Map(app, all);
         Resource.Map(app, Prefix, Rule.Key, hasName: true)
             .GetAndHead(ReadAsync, new(["consistency", "watch"], [.. Conditions, RegisterWatch.LastEventId]))
             .Put(WriteAsync, new(["ttl", "session", "fence", Keep], [.. Conditions, .. RepeatHeaders.WithKey]) { TakesBody = true })
@@ -38,7 +38,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
         if (IsWatch(context))
             return await WatchAsync(context, prefix, isPrefix: true, RequestInputs.Query("after", "limit"));
         OnlyInWatch.WarnIfPresent(context, "the request lacks watch=true");
-        var page = await registers.RangeAsync(
+        var page = await registers().RangeAsync(
             prefix, RequestTarget.Parameter(context, "after"), RegisterInputs.Limit(context), ConsistencyOf(context), context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Key.Length + item.Value.Length));
         await context.Response.WriteAsJsonAsync(RangeDocument.From(page), DataJson.Http.RangeDocument, cancellationToken: context.RequestAborted);
@@ -53,7 +53,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
         OnlyInWatch.WarnIfPresent(context, "the request lacks watch=true");
         var conditions = Preconditions.Of(context);
         // RFC 9110, 13.2.1: the conditions do not apply to a request that fails without them.
-        if (await registers.ReadAsync(key, ConsistencyOf(context), context.RequestAborted) is not { } item)
+        if (await registers().ReadAsync(key, ConsistencyOf(context), context.RequestAborted) is not { } item)
             return Problem.NoRegister(key);
         if (!conditions.Matches(item.Version))
             return Problem.OtherVersion(key, item.Version);
@@ -62,7 +62,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
             context.Response.Headers[TtlHeader] = ttl.ToString(CultureInfo.InvariantCulture);
         if (item.Session is { } session)
             context.Response.Headers[SessionHeader] = session.ToString(CultureInfo.InvariantCulture);
-        if (item is not { Ttl: null, Session: null } && registers is ReplicatedRegisters { Calls.CanKeepLifetimes: true })
+        if (item is not { Ttl: null, Session: null } && registers() is ReplicatedRegisters { Calls.CanKeepLifetimes: true })
             context.Response.Headers[KeepHeader] = "true";
         if (conditions.IsKnown(item.Version))
         {
@@ -91,9 +91,9 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
         }
         if (await RequestBody.ReadAsync(context, IRegisterStore.MaxValueBytes) is not { } value)
             return Problem.TooLarge("register", IRegisterStore.MaxValueBytes);
-        var store = registers is ReplicatedRegisters replicated
+        var store = registers() is ReplicatedRegisters replicated
             ? Caller.Restrict(context, replicated).With(RepeatHeaders.OptionsOf(context))
-            : registers;
+            : registers();
         var written = await store.PutAsync(key, value, options, context.RequestAborted);
         if (!written.Happened)
             return Problem.OtherVersion(key, written.Version);
@@ -106,7 +106,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, RegisterWatch wat
     {
         var key = RequestTarget.Name(context);
         var conditions = Preconditions.Of(context);
-        var store = (registers as ReplicatedRegisters)?.With(RepeatHeaders.OptionsOf(context)) ?? registers;
+        var store = (registers() as ReplicatedRegisters)?.With(RepeatHeaders.OptionsOf(context)) ?? registers();
         var deleted = await store.RemoveAsync(key, OptionsOf(context, conditions.ForDelete()), context.RequestAborted);
         if (!deleted.Happened)
             return deleted.Version == 0 && conditions.Match is null ? Problem.NoRegister(key) : Problem.OtherVersion(key, deleted.Version);

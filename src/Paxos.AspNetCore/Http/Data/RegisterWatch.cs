@@ -9,7 +9,7 @@ namespace Paxos.AspNetCore.Http;
 /// <param name="hasLeader">Without a leader, this node receives no changes.</param>
 /// <param name="stopping">Ends the watches, which would otherwise delay the stop of the server.</param>
 internal sealed class RegisterWatch(
-    IRegisterStore registers, Func<bool> hasLeader, Func<ulong> logRules, TimeProvider time, CancellationToken stopping)
+    Func<IRegisterStore> registers, Func<bool> hasLeader, Func<ulong> logRules, TimeProvider time, CancellationToken stopping)
 {
     public const string ContentType = "text/event-stream";
     public const string LastEventId = "Last-Event-ID";
@@ -28,8 +28,8 @@ internal sealed class RegisterWatch(
         var after = After(context.Request);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         var mode = new WatchMode { IsLocal = isLocal, Patience = MaxWithoutLeader };
-        var watch = (registers as ReplicatedRegisters)?.WatchAsync(keyOrPrefix, isPrefix, after, mode, ended.Token)
-            ?? registers.WatchAsync(keyOrPrefix, isPrefix, after, ct: ended.Token);
+        var watch = (registers() as ReplicatedRegisters)?.WatchAsync(keyOrPrefix, isPrefix, after, mode, ended.Token)
+            ?? registers().WatchAsync(keyOrPrefix, isPrefix, after, ct: ended.Token);
         await using var events = watch.GetAsyncEnumerator(ended.Token);
         var writer = new RegisterEventWriter(
             context.Response, isPrefix, () => logRules() >= LogRules.Positions, clientHasId: after is not null);

@@ -28,6 +28,8 @@ internal static class RepeatHeaders
 
     public static string ReadClock() => Process + Environment.TickCount64.ToString(CultureInfo.InvariantCulture);
 
+    public static void AddClock(IHeaderDictionary response) => response[Clock] = ReadClock();
+
     /// <summary>Must be called after the body has arrived.</summary>
     /// <exception cref="ArgumentException">A header is malformed.</exception>
     public static CallOptions OptionsOf(HttpContext context)

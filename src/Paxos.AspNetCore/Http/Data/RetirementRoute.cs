@@ -11,7 +11,7 @@ namespace Paxos.AspNetCore.Http;
 internal sealed record RetirementDocument(string Prefix, string? Below, bool Retired, long Count, string? Newest, string? Refusal);
 
 /// <summary>Serves the deletion of a range of decisions.</summary>
-internal sealed class RetirementRoute(IPaxos paxos, AuditLog audit)
+internal sealed class RetirementRoute(Func<IPaxos> paxos, AuditLog audit)
 {
     public const string Path = "/v1/decisions";
 
@@ -23,7 +23,7 @@ internal sealed class RetirementRoute(IPaxos paxos, AuditLog audit)
             ?? throw new ArgumentException("The parameter 'prefix' is missing. Nothing was retired.");
         var (below, isDryRun) = (RequestTarget.Parameter(context, "below"), QueryValues.Flag(context, "dry-run"));
         CallerCheck.Demand(Caller.Of(context)?.User, Access.Admin, prefix, isPrefix: true);
-        var call = paxos.RetireDecisionsAsync(prefix, below, QueryValues.Flag(context, "force"), isDryRun, context.RequestAborted);
+        var call = paxos().RetireDecisionsAsync(prefix, below, QueryValues.Flag(context, "force"), isDryRun, context.RequestAborted);
         var what = UntrustedText.Printable($"retired {new RetiredRange(prefix, below)}", int.MaxValue);
         var found = await (isDryRun ? call : audit.RecordAsync(context, what, call, _ => true));
         var document = new RetirementDocument(prefix, below, Retired: !isDryRun, found.Count, found.Newest, found.Refusal);

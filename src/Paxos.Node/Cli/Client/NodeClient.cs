@@ -251,7 +251,7 @@ internal sealed class NodeClient : IDisposable
     private static string NotANode(HttpResponseMessage response) =>
         $"the server there is not a paxos node (HTTP {(int)response.StatusCode})" + response.StatusCode switch
         {
-            HttpStatusCode.NotFound => ". An app needs MapPaxosAdmin, and its endpoint ends with /paxos",
+            HttpStatusCode.NotFound => ". An app needs MapPaxosAdmin or MapPaxosData, and its endpoint ends with /paxos",
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => ", or a proxy or the app has refused your credentials",
             _ => "",
         };

@@ -5,8 +5,6 @@ using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
-using Paxos.Actors.Exceptions;
-using Paxos.Actors.Limits;
 using Paxos.Actors.Settings;
 using Paxos.Remoting;
 using Paxos.Remoting.Sockets;
@@ -34,7 +32,6 @@ internal sealed class ClientLimits : ILoggerFactory
     private readonly PartitionedRateLimiter<IPAddress>? rate;
     private readonly PortCounts.Refusals overRate;
     private readonly LogThrottle failures;
-    private readonly SharedBuffer buffered;
 
     // Kestrel reports a slow connection every second until it closes. The first report removes the connection's id, so it counts once.
     private readonly ConcurrentDictionary<string, bool> unreported = new();
@@ -46,13 +43,15 @@ internal sealed class ClientLimits : ILoggerFactory
             PortCounts.Http, settings.MaxConnections, settings.MaxConnectionsPerAddress, HttpLimits.Path, counts, warn);
         overRate = counts.RefusalsOf(PortCounts.Http, "max-requests-per-second");
         failures = new LogThrottle(LogThrottle.TenMinutes, warn);
-        buffered = settings.NewBuffer();
+        Bodies = new BodyLimits(settings, counts, failures);
         if (settings.MaxRequestsPerSecond > 0)
         {
             rate = PartitionedRateLimiter.Create<IPAddress, IPAddress>(client => RateLimitPartition.GetFixedWindowLimiter(
                 client, _ => new FixedWindowRateLimiterOptions { PermitLimit = settings.MaxRequestsPerSecond, Window = TimeSpan.FromSeconds(1) }));
         }
     }
+
+    public BodyLimits Bodies { get; }
 
     public int ConnectionBufferBytes => settings.ConnectionBufferBytes;
 
@@ -99,30 +98,6 @@ internal sealed class ClientLimits : ILoggerFactory
         overRate.Add();
         failures.Warn($"HTTP: {context.Connection.RemoteIpAddress} sends more than {settings.MaxRequestsPerSecond} requests a second. Further ones are refused ({HttpLimits.Path}.max-requests-per-second).");
         return Problem.TooManyRequests(settings.MaxRequestsPerSecond);
-    }
-
-    /// <summary>Begins to count the bytes of a request. The caller disposes of the result when the request ends.</summary>
-    public RequestMemory Begin(HttpContext context)
-    {
-        var memory = new RequestMemory(buffered, ConnectionBufferBytes, RefuseBytes);
-        context.Features.Set(memory);
-        return memory;
-    }
-
-    /// <summary>Counts a request for which there is no memory, and returns its error.</summary>
-    public NotAppliedException RefuseBytes()
-    {
-        counts.RefusalsOf(PortCounts.Http, "max-buffered-bytes").Add();
-        var reason = $"requests in progress have reached the limit of {buffered.MaxBytes} bytes ({HttpLimits.Path}.max-buffered-bytes)";
-        failures.Warn($"HTTP: large requests are refused, because the {reason}.");
-        return new NotAppliedException(NotAppliedReason.Overloaded, $"This node's {reason}. Try again later.");
-    }
-
-    /// <summary>Counts a response if it refuses a body because of its size.</summary>
-    public void Count(int status)
-    {
-        if (status == StatusCodes.Status413PayloadTooLarge)
-            counts.RefusalsOf(PortCounts.Http, "max-body-bytes").Add();
     }
 
     /// <summary>Lets Kestrel write only what this class reads.</summary>

@@ -62,7 +62,7 @@ public sealed class RequestMemoryTests
     public async Task A_value_is_written_in_pieces()
     {
         using var limits = new ClientLimits(Limits("connection-buffer-bytes = 4096"), counts, _ => { });
-        using var memory = limits.Begin(new DefaultHttpContext());
+        using var memory = limits.Bodies.Begin(new DefaultHttpContext());
         using var body = new Body();
         var value = RandomBytes(10_000);
         await memory.WriteAsync(body, value, CancellationToken.None);
