@@ -1,13 +1,12 @@
-using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Coordination;
 using Paxos.Hosting;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Hosting;
+using static Paxos.TestKit.Tests.Clusters.LeaderApp;
 
 namespace Paxos.TestKit.Tests.Clusters;
 
@@ -56,7 +55,6 @@ public sealed class LeaderServiceSpec
     });
 
     [Fact]
-    [Trait("Tier", "ci")]
     public Task The_pause_grows_to_its_limit_and_a_healthy_term_resets_it() => VirtualTime.RunAsync(async () =>
     {
         List<CancellationToken> tokens = [];
@@ -160,11 +158,16 @@ public sealed class LeaderServiceSpec
     });
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task After_the_shutdown_timeout_the_leadership_expires(bool onClients) => VirtualTime.RunAsync(async () =>
+    [InlineData(false, 2)]
+    [InlineData(false, 3600)]
+    [InlineData(true, 3600)]
+    public Task After_the_shutdown_timeout_the_leadership_expires(bool onClients, int endsAfterSeconds) => VirtualTime.RunAsync(async () =>
     {
-        var script = new Script((_, _) => new TaskCompletionSource().Task);
+        var script = new Script(async (_, ct) =>
+        {
+            await Task.Delay(Timeout.Infinite, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(endsAfterSeconds * Second, CancellationToken.None);
+        });
         await using var cluster = await StartAsync(
             script, onClients, more: services => services.Configure<HostOptions>(host => host.ShutdownTimeout = Second));
         await Task.Delay(2 * Second);
@@ -175,6 +178,16 @@ public sealed class LeaderServiceSpec
         Assert.Equal(first.Token, (await cluster[cluster.Up[0]].Election("job").GetLeaderAsync())?.Token);
         Assert.Contains(cluster.LogOf(first.Process), line => $"{line.Message}".Contains("ShutdownTimeout", StringComparison.Ordinal));
         await cluster.UntilAsync(() => script.Runs.Count == 2, "the next term begins", 15 * Second);
+    });
+
+    [Fact]
+    public Task A_refused_campaign_is_repeated_after_a_growing_pause() => VirtualTime.RunAsync(async () =>
+    {
+        var script = new Script((_, _) => Task.CompletedTask);
+        await using var cluster = await StartAsync(
+            script, onClients: false, nodes: 1, more: services => services.AddSingleton<ICoordination, RefusingElection>());
+        await Task.Delay(20 * Second);
+        Assert.Equal(5, cluster.LogOf("a").Count(line => $"{line.Message}".Contains("No permission", StringComparison.Ordinal)));
     });
 
     [Fact]
@@ -198,7 +211,7 @@ public sealed class LeaderServiceSpec
     [InlineData(true)]
     public async Task Under_all_faults_no_two_runs_overlap_in_their_fenced_writes(bool onClients)
     {
-        var (changes, refusals) = (0, 0);
+        var (changes, losses, refusals) = (0, 0, 0);
         await VirtualTime.RunAsync(seeds: 10, async () =>
         {
             SortedList<ulong, ulong> tokenByVersion = [];
@@ -222,98 +235,28 @@ public sealed class LeaderServiceSpec
             Assert.Equal(tokenByVersion.Values.Order(), tokenByVersion.Values);
             Assert.All(script.Runs, run => Assert.True(run.Failure is null or PaxosException, $"{run.Failure}"));
             Interlocked.Add(ref changes, tokenByVersion.Values.Distinct().Count() - 1);
+            Interlocked.Add(ref losses, script.Runs.Select(run => run.Process).Distinct().SelectMany(cluster.LogOf)
+                .Count(line => $"{line.Message}".StartsWith("Job has lost", StringComparison.Ordinal)));
             Interlocked.Add(ref refusals, script.Runs.Count(run => run.Failure is StaleFencingTokenException));
         });
-        Assert.True(changes > 0 && refusals > 0, $"The faults caused {changes} changes of the leader, and {refusals} refused writes.");
+        Assert.True(
+            changes > 0 && losses > 0 && refusals > 0,
+            $"The faults caused {changes} changes of the leader, {losses} losses during a run, and {refusals} refused writes.");
     }
 
-    private static async Task<SimulatedCluster> StartAsync(
-        Script script, bool onClients, int nodes = 3, bool isBeforeAkka = false, Action<IServiceCollection>? more = null)
+    private sealed class RefusingElection : ICoordination, IElection
     {
-        var cluster = await HostedCluster.StartAsync(nodes, app =>
-        {
-            if (onClients)
-                AddNode(app.Services, isClient: false);
-            else
-                AddApp(app.Services, app.Configuration["Paxos:Node"]!);
-        });
-        foreach (var name in onClients ? ["x", "y"] : Array.Empty<string>())
-            await cluster.StartAppAsync(name, app => AddApp(app.Services, name));
-        return cluster;
+        public string Name => "job";
 
-        void AddApp(IServiceCollection services, string name)
-        {
-            _ = isBeforeAkka ? AddNode(AddJob(services, script, name), onClients) : AddJob(AddNode(services, onClients), script, name);
-            more?.Invoke(services);
-        }
-    }
+        public IElection Election(string name, LockOptions? options) => this;
 
-    private static IServiceCollection AddNode(IServiceCollection services, bool isClient) => services.AddAkka(
-        "app", akka => _ = isClient ? akka.WithPaxosClient(it => it.Contacts = ["10.0.0.1:4053"]) : akka.WithPaxos(new PaxosOptions()));
+        public Task<ILeadership> CampaignAsync(string value, CancellationToken ct) =>
+            throw new NotAppliedException(NotAppliedReason.Forbidden, "No permission");
 
-    private static IServiceCollection AddJob(IServiceCollection services, Script script, string process) =>
-        services.AddSingleton(script).AddSingleton(process).AddLeaderService<Job>("job");
+        public ILock Lock(string name, LockOptions? options) => throw new NotSupportedException();
 
-    /// <summary>What the job does in all processes, and what it has done.</summary>
-    private sealed class Script(Func<Run, CancellationToken, Task> work)
-    {
-        public Func<Run, CancellationToken, Task> Work => work;
+        public Task<ElectedLeader?> GetLeaderAsync(CancellationToken ct) => throw new NotSupportedException();
 
-        public Action? OnCreated { get; init; }
-
-        public Action? OnDisposed { get; init; }
-
-        public List<Run> Runs { get; } = [];
-
-        public int Created { get; set; }
-
-        public int Disposed { get; set; }
-    }
-
-    private sealed record Run(Script Script, string Process, IPaxos Paxos, ulong Token, DateTimeOffset Began)
-    {
-        public DateTimeOffset? Ended { get; set; }
-
-        public Exception? Failure { get; set; }
-    }
-
-    private sealed class Job : ILeaderService, IDisposable
-    {
-        private readonly Script script;
-        private readonly string process;
-        private readonly IPaxos paxos;
-        private readonly TimeProvider time;
-
-        public Job(Script script, string process, IPaxos paxos, TimeProvider time)
-        {
-            (this.script, this.process, this.paxos, this.time) = (script, process, paxos, time);
-            script.Created++;
-            script.OnCreated?.Invoke();
-        }
-
-        public async Task RunAsync(ulong token, CancellationToken ct)
-        {
-            var run = new Run(script, process, paxos, token, time.GetUtcNow());
-            script.Runs.Add(run);
-            try
-            {
-                await script.Work(run, ct);
-            }
-            catch (Exception e)
-            {
-                run.Failure = e;
-                throw;
-            }
-            finally
-            {
-                run.Ended = time.GetUtcNow();
-            }
-        }
-
-        public void Dispose()
-        {
-            script.Disposed++;
-            script.OnDisposed?.Invoke();
-        }
+        public IAsyncEnumerable<ElectedLeader?> ObserveAsync(CancellationToken ct) => throw new NotSupportedException();
     }
 }
