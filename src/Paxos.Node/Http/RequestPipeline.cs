@@ -8,14 +8,13 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
 {
     private readonly BrowserGuard browsers = new(setup.Hosts, pages);
     private readonly AccessGuard? access = setup.Users is null ? null : new(setup.Users);
-
-    private string Cluster => field ??= setup.Decisions.Status.Cluster;
+    private readonly string cluster = setup.Decisions.Status.Cluster;
 
     /// <summary>Runs before the router, so that the limits and the browser checks apply to every path.</summary>
     public async Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
         Responses.Protect(context);
-        var problem = clients.Refuse(context) ?? browsers.Refuse(context.Request) ?? StatusRoutes.RefuseForeign(context.Request, Cluster);
+        var problem = clients.Refuse(context) ?? browsers.Refuse(context.Request) ?? StatusRoutes.RefuseForeign(context.Request, cluster);
         if (problem is not null)
         {
             await EventSourceRetry.RefuseAsync(context, problem);
