@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Cors;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.AspNetCore.OutputCaching;
@@ -12,7 +11,7 @@ internal static class AppMiddleware
 {
     public static void Bypass(IEndpointConventionBuilder routes) => routes.Finally(endpoint =>
     {
-        endpoint.Metadata.Add(new DisableCorsAttribute());
+        // No DisableCorsAttribute, with which the routes would fail in an app without that middleware. PolicyGuard refuses other sites.
         endpoint.Metadata.Add(new DisableRequestTimeoutAttribute());
         var route = endpoint.RequestDelegate!;
         endpoint.RequestDelegate = context =>

@@ -18,6 +18,7 @@ public sealed class DataRoutesTests(MemberAndClient systems) : IClassFixture<Mem
     [Theory]
     [InlineData("data", false)]
     [InlineData("data, admin", false)]
+    [InlineData("admin, data, no middleware", false)]
     [InlineData("admin, data, nested", false)]
     [InlineData("data, late routing", true)]
     [InlineData("admin, data", true)]
@@ -117,6 +118,7 @@ public sealed class DataRoutesTests(MemberAndClient systems) : IClassFixture<Mem
     [InlineData("data", "Origin: http://other.example")]
     [InlineData("data", "Sec-Fetch-Site: same-site")]
     [InlineData("data, late routing", "Origin: null")]
+    [InlineData("data, no middleware", "Sec-Fetch-Site: cross-site")]
     public async Task A_page_of_another_site_is_refused_although_it_has_the_cookie(string shape, string header)
     {
         await using var app = await StartAsync(shape);
@@ -137,6 +139,7 @@ public sealed class DataRoutesTests(MemberAndClient systems) : IClassFixture<Mem
     {
         await using var app = await StartAsync(shape, isClient);
         Assert.Contains(Problem.Absent, (await app.AskAsync($"GET /v1/registers/{key}")).Body);
+        Assert.Contains("\"status\":400", (await app.AskAsync("POST /v1/transactions", "{")).Body);
         using var watch = await app.SendAsync($"GET /v1/registers/{key}?watch=true");
         using var events = new StreamReader(await watch.Content.ReadAsStreamAsync());
         await SkipToAsync(events, "event: reset");

@@ -19,7 +19,7 @@ internal sealed class WebApp : IAsyncDisposable
     public const string Operator = "operators";
     public const int MaxBodyBytes = 4000;
 
-    private static readonly string[] Words = ["data", "admin", "late routing", "nested"];
+    private static readonly string[] Words = ["data", "admin", "late routing", "nested", "no middleware"];
 
     private readonly WebApplication app;
     private readonly string prefix;
@@ -30,15 +30,9 @@ internal sealed class WebApp : IAsyncDisposable
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0").ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestBodySize = MaxBodyBytes);
         builder.Logging.ClearProviders();
-        builder.Services.AddSingleton(system).AddResponseCaching().AddRequestDecompression().AddProblemDetails()
-            .AddOutputCache(cache => cache.AddBasePolicy(all => all.Expire(TimeSpan.FromHours(1))))
-            .AddResponseCompression(compression => compression.MimeTypes = ["*/*"])
-            .AddRequestTimeouts(timeouts => timeouts.DefaultPolicy = new RequestTimeoutPolicy { Timeout = RequestTimeout(shape) })
-            .AddCors(cors => cors.AddDefaultPolicy(
-                all => all.SetIsOriginAllowed(_ => true).AllowAnyMethod().AllowAnyHeader().AllowCredentials()))
-            .ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.KebabCaseUpper)
-            .Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan);
-        builder.Services.AddAuthentication().AddCookie();
+        builder.Services.AddSingleton(system).Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan);
+        if (!shape.Contains("no middleware"))
+            AddMiddleware(builder.Services, shape);
         foreach (var name in (string[])[Editor, Operator])
         {
             builder.Services.AddAuthorizationBuilder().AddPolicy(name, policy => policy.RequireAssertion(context =>
@@ -47,17 +41,8 @@ internal sealed class WebApp : IAsyncDisposable
                 && (it.Headers.Authorization == $"Bearer {name}" || it.Cookies["is"] == name)));
         }
         app = builder.Build();
-        app.UseExceptionHandler().UseStatusCodePages().UsePathBase("/shop").Use((context, next) =>
-        {
-            LastIdempotencyKey = context.Request.Headers["Idempotency-Key"] is [{ } key] ? key : LastIdempotencyKey;
-            return next(context);
-        });
-        if (!shape.Contains("late routing"))
-            app.UseRouting();
-        app.UseCors().UseRequestTimeouts().UseRequestDecompression().UseResponseCompression().UseResponseCaching().UseOutputCache();
-        if (shape.Contains("late routing"))
-            app.UseRouting();
-        app.UseAuthorization();
+        if (!shape.Contains("no middleware"))
+            UseMiddleware(shape);
         var (group, path) = shape.Contains("nested") ? ("/{tenant}", "/shop/a%20b") : ("", "");
         prefix = path + "/paxos";
         foreach (var word in shape)
@@ -133,4 +118,31 @@ internal sealed class WebApp : IAsyncDisposable
 
     // Before the router, the timer runs until the route stops it.
     private static TimeSpan RequestTimeout(string[] shape) => shape.Contains("late routing") ? TimeSpan.FromHours(1) : TimeSpan.FromTicks(1);
+
+    private static void AddMiddleware(IServiceCollection services, string[] shape)
+    {
+        services.AddResponseCaching().AddRequestDecompression().AddProblemDetails()
+            .AddOutputCache(cache => cache.AddBasePolicy(all => all.Expire(TimeSpan.FromHours(1))))
+            .AddResponseCompression(compression => compression.MimeTypes = ["*/*"])
+            .AddRequestTimeouts(timeouts => timeouts.DefaultPolicy = new RequestTimeoutPolicy { Timeout = RequestTimeout(shape) })
+            .AddCors(cors => cors.AddDefaultPolicy(
+                all => all.SetIsOriginAllowed(_ => true).AllowAnyMethod().AllowAnyHeader().AllowCredentials()))
+            .ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.KebabCaseUpper);
+        services.AddAuthentication().AddCookie();
+    }
+
+    private void UseMiddleware(string[] shape)
+    {
+        app.UseExceptionHandler().UseStatusCodePages().UsePathBase("/shop").Use((context, next) =>
+        {
+            LastIdempotencyKey = context.Request.Headers["Idempotency-Key"] is [{ } key] ? key : LastIdempotencyKey;
+            return next(context);
+        });
+        if (!shape.Contains("late routing"))
+            app.UseRouting();
+        app.UseCors().UseRequestTimeouts().UseRequestDecompression().UseResponseCompression().UseResponseCaching().UseOutputCache();
+        if (shape.Contains("late routing"))
+            app.UseRouting();
+        app.UseAuthorization();
+    }
 }
