@@ -117,7 +117,8 @@ internal sealed class WebApp : IAsyncDisposable
     }
 
     // Before the router, the timer runs until the route stops it.
-    private static TimeSpan RequestTimeout(string[] shape) => shape.Contains("late routing") ? TimeSpan.FromHours(1) : TimeSpan.FromTicks(1);
+    private static TimeSpan RequestTimeout(string[] shape) =>
+        shape.Contains("late routing") ? TimeSpan.FromHours(1) : TimeSpan.FromTicks(1);
 
     private static void AddMiddleware(IServiceCollection services, string[] shape)
     {
