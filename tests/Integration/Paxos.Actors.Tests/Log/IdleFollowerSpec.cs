@@ -5,6 +5,7 @@ using Paxos.TestKit.Clusters;
 namespace Paxos.Actors.Tests;
 
 /// <summary>A stream of writes sends no Chosen to a follower on which nobody waits, and delays nobody who does.</summary>
+[Trait("Protocol", "paxos")]
 public sealed class IdleFollowerSpec
 {
     private const int Writes = 40;
