@@ -39,7 +39,7 @@ internal sealed class HostProgress
             return null;
         }
         List<IHostedService> services = [.. (IEnumerable<IHostedService>?)list.GetValue(host) ?? []];
-        var akka = services.FindIndex(service => service is AkkaHostedService);
+        var akka = services.FindIndex(service => service is AkkaHostedService or DeferredService { Service: AkkaHostedService });
         if (akka < 0)
             return null;
         var steps = services.ConvertAll(service => new Step(service.StopAsync));

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Paxos.Actors;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
@@ -194,7 +195,26 @@ public static class PaxosHostingExtensions
     public static IServiceCollection AddLeaderService<T>(this IServiceCollection services, string election)
         where T : class, ILeaderService => LeaderCandidates.Add<T>(services, election).AddPaxos();
 
-    private static IPaxos RealPaxos(IServiceProvider provider) =>
+    /// <summary>
+    /// Makes the registers with a prefix a source of the app's configuration, which follows their changes. A register has one value or a
+    /// JSON document, and each <c>/</c> in the rest of its key is a <c>:</c>. The actor system must have <c>WithPaxos</c> or
+    /// <c>WithPaxosClient</c>.
+    /// </summary>
+    /// <remarks>
+    /// The app's hosted services and actors are created after the first load. Until then, a web app answers 503, except on the routes of
+    /// <c>MapHealthChecks</c>, <c>MapPaxosAdmin</c> and <c>MapPaxosData</c>, and the health check <c>paxos.configuration</c> fails.
+    /// </remarks>
+    /// <param name="section">The section that gets the values. Null: the root, in which registers cannot set <c>Paxos</c>.</param>
+    /// <exception cref="ArgumentException">The section is <c>Paxos</c>, or lies in it.</exception>
+    /// <exception cref="InvalidOperationException">A web app lacks the package Paxos.AspNetCore.</exception>
+    public static IHostApplicationBuilder AddPaxosConfiguration(this IHostApplicationBuilder builder, string prefix, string? section = null)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        FirstLoad.Add(builder, new RegisterConfiguration(prefix, section));
+        return builder;
+    }
+
+    internal static IPaxos RealPaxos(IServiceProvider provider) =>
         RegisteredGateway.PaxosOf(provider.GetRequiredService<ActorSystem>()) ?? throw Missing("WithPaxos or WithPaxosClient");
 
     private static T? Started<T>(IServiceProvider provider)

@@ -1,3 +1,4 @@
+using Akka.DependencyInjection;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Paxos.Actors;
@@ -22,6 +23,8 @@ internal sealed class PaxosReadinessCheck : IAkkaHealthCheck
         var paxos = RegisteredGateway.PaxosOf(context.ActorSystem);
         if (paxos is null)
             return new HealthCheckResult(context.Registration.FailureStatus, "This app has no Paxos. Call WithPaxos or WithPaxosClient.");
+        if (DependencyResolver.For(context.ActorSystem).Resolver.GetService<FirstLoad>()?.Missing is { } missing)
+            return new HealthCheckResult(context.Registration.FailureStatus, missing);
         var time = (paxos as PaxosExtension)?.Settings.Time ?? Platform.Of(context.ActorSystem).Time;
         using var limit = new CancellationTokenSource(Patience, time);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);

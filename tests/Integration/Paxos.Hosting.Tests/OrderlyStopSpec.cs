@@ -39,7 +39,9 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
     [InlineData("host concurrently", false)]
     [InlineData("actor system", false)]
     [InlineData("actor system", true)]
-    public async Task Services_and_actors_stop_in_their_order_and_release_what_they_hold(string first, bool isClient)
+    [InlineData("host", true, true)]
+    [InlineData("actor system", false, true)]
+    public async Task Services_and_actors_stop_in_their_order_and_release_what_they_hold(string first, bool isClient, bool isGated = false)
     {
         var member = isClient ? await StartAsync(Build(isClient: false)) : null;
         List<string> stopped = [];
@@ -48,7 +50,7 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
             services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => new Holder(provider, "earlier", stopped)));
             services.AddSingleton<IHostedService>(provider => new Holder(provider, "later", stopped));
             services.Configure<HostOptions>(host => host.ServicesStopConcurrently = first == "host concurrently");
-        });
+        }, isGated);
         var paxos = await StartAsync(app);
         var system = app.Services.GetRequiredService<ActorSystem>();
         var held = await paxos.Lock("actor", Long).AcquireAsync(Ct);
@@ -142,7 +144,7 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
         return paxos;
     }
 
-    private IHost Build(bool isClient, string settings = "", Action<IServiceCollection>? more = null)
+    private IHost Build(bool isClient, string settings = "", Action<IServiceCollection>? more = null, bool isGated = false)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddPaxos().AddAkka("paxos", akka =>
@@ -160,6 +162,8 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
                     OperationTimeout = Bound,
                 });
         });
+        if (isGated)
+            builder.AddPaxosConfiguration("settings/");
         more?.Invoke(builder.Services);
         apps.Add(builder.Build());
         return apps[^1];

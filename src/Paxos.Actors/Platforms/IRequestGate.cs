@@ -1,0 +1,18 @@
+namespace Paxos.Actors.Platforms;
+
+/// <summary>Keeps requests away from a web app whose server listens before the app has started.</summary>
+/// <remarks>Paxos.AspNetCore implements it for Paxos.Hosting, which must run without ASP.NET Core. Neither references the other.</remarks>
+internal interface IRequestGate
+{
+    /// <summary>The assembly-qualified name of the implementation.</summary>
+    const string Implementation = "Paxos.AspNetCore.RequestGate, Paxos.AspNetCore";
+
+    /// <summary>The gate must be the app's first service of this type.</summary>
+    Type ServiceType { get; }
+
+    /// <summary>Returns true for the type of the hosted service that runs the web server.</summary>
+    bool IsServer(Type? hostedService);
+
+    /// <summary>Lets all requests pass. The server must have started.</summary>
+    void Open();
+}
