@@ -21,7 +21,7 @@ internal static class HostedStart
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
         try
         {
-            var paxos = RegisteredGateway.PaxosOf(system)!;
+            var paxos = PaxosByRole.CallerIn(system)!;
             await (paxos is PaxosExtension node
                 ? node.ReadyWithoutPendingGroupsAsync(either.Token)
                 : paxos.ReadyAsync(either.Token)).ConfigureAwait(false);

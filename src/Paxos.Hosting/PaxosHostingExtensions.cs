@@ -215,7 +215,7 @@ public static class PaxosHostingExtensions
     }
 
     internal static IPaxos RealPaxos(IServiceProvider provider) =>
-        RegisteredGateway.PaxosOf(provider.GetRequiredService<ActorSystem>()) ?? throw Missing("WithPaxos or WithPaxosClient");
+        PaxosByRole.CallerIn(provider.GetRequiredService<ActorSystem>()) ?? throw Missing("WithPaxos or WithPaxosClient");
 
     private static T? Started<T>(IServiceProvider provider)
         where T : class, IExtension =>

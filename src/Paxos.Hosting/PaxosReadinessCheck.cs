@@ -20,7 +20,7 @@ internal sealed class PaxosReadinessCheck : IAkkaHealthCheck
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var paxos = RegisteredGateway.PaxosOf(context.ActorSystem);
+        var paxos = PaxosByRole.CallerIn(context.ActorSystem);
         if (paxos is null)
             return new HealthCheckResult(context.Registration.FailureStatus, "This app has no Paxos. Call WithPaxos or WithPaxosClient.");
         if (DependencyResolver.For(context.ActorSystem).Resolver.GetService<FirstLoad>()?.Missing is { } missing)

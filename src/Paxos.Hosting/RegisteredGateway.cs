@@ -13,14 +13,11 @@ internal sealed class RegisteredGateway : IExtension
     // It is a system actor, because the app may have an actor of this name.
     private RegisteredGateway(ExtendedActorSystem system)
     {
-        var (registry, paxos) = (ActorRegistry.For(system), PaxosOf(system)!);
+        var (registry, paxos) = (ActorRegistry.For(system), PaxosByRole.CallerIn(system)!);
         var gateway = system.SystemActorOf(CoordinationGateway.Props(paxos), "paxos-gateway");
         registry.Register<PaxosGateway>(gateway);
         registry.Register<CoordinationGateway>(gateway);
     }
-
-    /// <summary>Returns what the app calls. Null: the system has no Paxos.</summary>
-    public static IPaxos? PaxosOf(ActorSystem system) => PaxosByRole.CallerIn(system);
 
     internal sealed class Provider : ExtensionIdProvider<RegisteredGateway>
     {

@@ -158,7 +158,7 @@ internal static class SplitBrainProtection
     private static void Warn(ActorSystem system)
     {
         // Without Paxos, the resolver would shut down all nodes at the first failure.
-        if (RegisteredGateway.PaxosOf(system) is null || !system.Settings.HasCluster)
+        if (PaxosByRole.CallerIn(system) is null || !system.Settings.HasCluster)
             throw new PaxosConfigurationException("WithPaxosSplitBrainProtection needs WithClustering, and WithPaxos or WithPaxosClient.");
         foreach (var warning in Warnings(system.Settings.Config))
             system.Log.Warning("{0}", warning);
