@@ -3,6 +3,7 @@ using Akka.Cluster.SBR;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Hosting;
+using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Coordination;
