@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Timeouts;
-using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.RequestDecompression;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -25,7 +24,6 @@ internal static class AppMiddleware
     {
         // Middleware that runs before the router sees no metadata.
         context.Features.Get<IHttpRequestTimeoutFeature>()?.DisableTimeout();
-        context.Features.Get<IOutputCacheFeature>()?.Context.AllowCacheStorage = false;
         // The compression reads this header once, in DisableBuffering or at the first write.
         context.Request.Headers.Remove("Accept-Encoding");
         context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();

@@ -12,8 +12,6 @@ namespace Paxos.AspNetCore;
 /// <summary>Gives the requests for an app's data the raw path and the limits that they have in <c>paxos node</c>.</summary>
 internal sealed class DataRequests(AppPaxos paxos)
 {
-    private const string Versioned = PaxosEndpoints.Prefix + "/v1/";
-
     private Limits? limits;
     private object? gate;
 
@@ -34,7 +32,7 @@ internal sealed class DataRequests(AppPaxos paxos)
     }
 
     private static int StartOfPrefix(string path) =>
-        path.IndexOf(Versioned, StringComparison.OrdinalIgnoreCase) is >= 0 and var start ? start : path.Length;
+        path.IndexOf(PaxosEndpoints.Versioned, StringComparison.OrdinalIgnoreCase) is >= 0 and var start ? start : path.Length;
 
     private async Task ServeAsync(HttpContext context, RequestDelegate route)
     {

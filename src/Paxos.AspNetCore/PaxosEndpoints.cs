@@ -1,8 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
 using Microsoft.AspNetCore.Authorization.Policy;
+using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using Paxos.Actors.Registers;
 using Paxos.AspNetCore.Http;
 
@@ -12,6 +14,7 @@ namespace Paxos.AspNetCore;
 public static class PaxosEndpoints
 {
     internal const string Prefix = "/paxos";
+    internal const string Versioned = Prefix + "/v1/";
 
     /// <summary>
     /// Maps the routes of <c>paxos node</c> for the status, the founding, the members, self-healing and backups below <c>/paxos</c>. The
@@ -78,6 +81,7 @@ public static class PaxosEndpoints
         ArgumentException.ThrowIfNullOrWhiteSpace(policy);
         if (app.ServiceProvider.GetService<IServiceProviderIsService>()?.IsService(typeof(IPolicyEvaluator)) == false)
             throw new InvalidOperationException($"{method} needs the policy '{policy}'. Add it with AddAuthorizationBuilder.");
+        app.ServiceProvider.GetService<IOptions<OutputCacheOptions>>()?.Value.AddBasePolicy(new NeverCached());
         return app.MapGroup(Prefix).ExcludeFromDescription();
     }
 

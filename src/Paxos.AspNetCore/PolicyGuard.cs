@@ -108,17 +108,4 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
             return refusal.WriteAsync(context);
         }
     }
-
-    private sealed class NeverCached : IOutputCachePolicy
-    {
-        public ValueTask CacheRequestAsync(OutputCacheContext context, CancellationToken cancellation)
-        {
-            (context.EnableOutputCaching, context.AllowCacheLookup, context.AllowCacheStorage) = (false, false, false);
-            return default;
-        }
-
-        public ValueTask ServeFromCacheAsync(OutputCacheContext context, CancellationToken cancellation) => default;
-
-        public ValueTask ServeResponseAsync(OutputCacheContext context, CancellationToken cancellation) => default;
-    }
 }

@@ -143,6 +143,8 @@ public sealed class DataRoutesTests(MemberAndClient systems) : IClassFixture<Mem
         using var watch = await app.SendAsync($"GET /v1/registers/{key}?watch=true");
         using var events = new StreamReader(await watch.Content.ReadAsStreamAsync());
         await SkipToAsync(events, "event: reset");
+        using var twin = await app.SendAsync($"GET /v1/registers/{key}?watch=true");
+        Assert.Equal(HttpStatusCode.OK, twin.StatusCode);
 
         foreach (var value in (string[])["one", new string('2', WebApp.MaxBodyBytes + 1)])
         {
