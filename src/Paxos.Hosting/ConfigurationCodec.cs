@@ -1,64 +1,84 @@
-using System.ComponentModel;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Configuration.Json;
-using Paxos.Actors.Registers;
 
 namespace Paxos.Hosting;
 
 /// <param name="Settings">By their paths below the register: empty for a single value, and such as ":a:b" in a document.</param>
-[ImmutableObject(true)]
-internal sealed record ConfigurationValue(IReadOnlyDictionary<string, string?> Settings);
+/// <param name="Arrays">The paths of the outermost arrays.</param>
+internal sealed record ConfigurationValue(KeyValuePair<string, string?>[] Settings, string[] Arrays);
 
 /// <summary>Reads a register as a JSON document, a JSON string, or plain text.</summary>
-internal sealed class ConfigurationCodec : ICodec<ConfigurationValue>
+internal static class ConfigurationCodec
 {
+    // If the encoding had no BOM of its own, a BOM would make the reader change to a lenient UTF-8.
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
+
     private static readonly JsonReaderOptions Lenient = new()
     {
         CommentHandling = JsonCommentHandling.Skip,
         AllowTrailingCommas = true,
     };
 
-    public ReadOnlyMemory<byte> Encode(ConfigurationValue value) =>
-        throw new NotSupportedException("The configuration does not write registers.");
-
-    public ConfigurationValue Decode(ReadOnlyMemory<byte> bytes)
+    /// <exception cref="FormatException">The value is not text, or is a malformed document.</exception>
+    public static ConfigurationValue Decode(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.Span.StartsWith(Encoding.UTF8.Preamble))
-            bytes = bytes[Encoding.UTF8.Preamble.Length..];
-        var text = Codecs.For<string>().Decode(bytes);
-        var reader = new Utf8JsonReader(bytes.Span, Lenient);
+        try
+        {
+            using var reader = new StreamReader(new MemoryStream(bytes.ToArray()), StrictUtf8);
+            return Parse(reader.ReadToEnd());
+        }
+        catch (DecoderFallbackException e)
+        {
+            throw new FormatException("The value is neither UTF-8, nor UTF-16 with a BOM.", e);
+        }
+        catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
+        {
+            throw new FormatException($"{e.Message} Text that begins with [ or {{ needs JSON quotes.", e);
+        }
+    }
+
+    private static ConfigurationValue Parse(string text)
+    {
+        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), Lenient);
         var first = JsonTokenType.None;
         try
         {
             reader.Read();
             first = reader.TokenType;
-            reader.Skip();
+            var root = JsonElement.ParseValue(ref reader);
             // It throws if more than comments follow.
             reader.Read();
             if (first is JsonTokenType.StartObject or JsonTokenType.StartArray or JsonTokenType.String)
-                return new JsonSettings().Parse(text);
+                return new(new JsonSettings().Parse(text), [.. ArraysIn(root, "")]);
             // Before .NET 10, the provider reads it as an empty string.
             if (first is JsonTokenType.Null)
-                return new(new Dictionary<string, string?> { [""] = null });
+                return new([new("", null)], []);
         }
         catch (JsonException) when (first is not (JsonTokenType.StartObject or JsonTokenType.StartArray))
         {
             // Only a document can be malformed. Any other text is a value.
         }
-        return new(new Dictionary<string, string?> { [""] = text });
+        return new([new("", text switch { [.. var line, '\r', '\n'] => line, [.. var line, '\n'] => line, _ => text })], []);
     }
+
+    private static IEnumerable<string> ArraysIn(JsonElement element, string path) => element.ValueKind switch
+    {
+        JsonValueKind.Array => [path],
+        JsonValueKind.Object => element.EnumerateObject().SelectMany(member => ArraysIn(member.Value, $"{path}:{member.Name}")),
+        _ => [],
+    };
 
     private sealed class JsonSettings() : JsonStreamConfigurationProvider(new JsonStreamConfigurationSource())
     {
         // The provider accepts only an object at the top.
         private const string Wrapper = "value";
 
-        public ConfigurationValue Parse(string json)
+        public KeyValuePair<string, string?>[] Parse(string json)
         {
             using var stream = new MemoryStream(Encoding.UTF8.GetBytes($"{{\"{Wrapper}\":{json}\n}}"));
             Load(stream);
-            return new(Data.ToDictionary(setting => setting.Key[Wrapper.Length..], setting => setting.Value));
+            return [.. Data.Select(setting => KeyValuePair.Create(setting.Key[Wrapper.Length..], setting.Value))];
         }
     }
 }

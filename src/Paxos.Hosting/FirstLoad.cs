@@ -28,6 +28,7 @@ internal sealed partial class FirstLoad : IHealthCheck
         {
             services.AddSingleton(load = new FirstLoad()).AddSingleton(new EarlyOptions()).AddOptions()
                 .AddSingleton(typeof(IOptions<>), typeof(LoadedOptions<>))
+                .AddSingleton(typeof(OptionsFallback<>))
                 .AddTransient(typeof(IOptionsFactory<>), typeof(LoadedOptionsFactory<>))
                 .Configure<HealthCheckServiceOptions>(all => all.Registrations.Add(new("paxos.configuration", load, null, ["ready"])));
             StartGate.AddTo(builder);
@@ -108,6 +109,6 @@ internal sealed partial class FirstLoad : IHealthCheck
         var ended = new CancellationTokenSource();
         system.RegisterOnTermination(ended.Cancel);
         return Task.WhenAny(sources.ConvertAll(source =>
-            source.FollowAsync(paxos.Registers, time, log, () => changed.TrySetResult(), ended.Token))).Unwrap();
+            source.FollowAsync(paxos.Registers, sources, time, log, () => changed.TrySetResult(), ended.Token))).Unwrap();
     }
 }

@@ -32,6 +32,7 @@ internal sealed class LoadedOptionsFactory<T>(
     IEnumerable<IPostConfigureOptions<T>> laterSetups,
     IEnumerable<IValidateOptions<T>> validations,
     IOptionsMonitorCache<T> cache,
+    OptionsFallback<T> fallback,
     EarlyOptions early) : IOptionsFactory<T>
     where T : class
 {
@@ -40,7 +41,7 @@ internal sealed class LoadedOptionsFactory<T>(
         using var read = ConfigurationRead.Begin();
         try
         {
-            return new OptionsFactory<T>(setups, laterSetups, validations).Create(name);
+            return fallback.Create(new OptionsFactory<T>(setups, laterSetups, validations), name, read);
         }
         catch (OptionsValidationException) when (read.SawDefaults && EarlyOptions.SkipsValidation)
         {

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Primitives;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
@@ -13,11 +14,17 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly string section;
-    private volatile Values? values;
+
+    // In the order of precedence: the deeper key, and then the last key in ordinal order.
+    private readonly SortedDictionary<(int Depth, string Key), ConfiguredRegister> registers = new(
+        Comparer<(int Depth, string Key)>.Create((a, b) => a.Depth != b.Depth ? b.Depth - a.Depth : string.CompareOrdinal(b.Key, a.Key)));
+
+    private volatile RegisterRevision? values;
+    private IConfigurationRoot? configuration;
     private volatile bool isLoaded;
     private volatile string? failure;
     private ConfigurationReloadToken reload = new();
-    private Dictionary<string, ConfigurationValue> registers = [];
+    private Dictionary<string, ulong> malformed = [];
     private HashSet<string> warnings = [];
 
     public RegisterConfiguration(string prefix, string? section)
@@ -35,11 +42,25 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
     /// <summary>Why the cluster refuses the watch, or null.</summary>
     public string? Failure => failure;
 
-    private IConfigurationProvider Current => ConfigurationRead.Of(this, values) ?? Values.None;
+    public ILogger Log { get; private set; } = NullLogger.Instance;
 
-    public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
+    private RegisterRevision Current =>
+        ConfigurationRead.Of(this, values) is RegisterRevision pinned ? OptionsAttempt.RevisionOf(this, pinned) : RegisterRevision.None;
 
-    public bool TryGet(string key, out string? value) => Current.TryGet(key, out value);
+    public IConfigurationProvider Build(IConfigurationBuilder builder)
+    {
+        configuration = builder as IConfigurationRoot;
+        return this;
+    }
+
+    public bool TryGet(string key, out string? value)
+    {
+        var revision = Current;
+        if (!revision.TryGet(key, out value))
+            return revision.IsInArray(key) && HasEarlierValue(key);
+        OptionsAttempt.OnRead(this, revision.OwnerOf(key));
+        return true;
+    }
 
     public IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
         Current.GetChildKeys(earlierKeys, parentPath);
@@ -53,30 +74,34 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
 
     public void Load()
     {
-        // The view keeps the values current.
+        // The watch keeps the values current.
     }
 
     public override string ToString() => $"Paxos registers '{Prefix}'";
 
     /// <summary>Keeps the values current until it is canceled.</summary>
+    /// <param name="all">The app's sources. None signals a reload before all of them have values.</param>
     /// <param name="onLoaded">Runs after each load, and after the app's callbacks.</param>
     /// <exception cref="ArgumentException">The prefix cannot be watched.</exception>
-    public async Task FollowAsync(IRegisterStore store, TimeProvider time, ILogger log, Action onLoaded, CancellationToken ct)
+    public async Task FollowAsync(
+        IRegisterStore store, List<RegisterConfiguration> all, TimeProvider time, ILogger log, Action onLoaded, CancellationToken ct)
     {
+        Log = log;
         while (true)
         {
             try
             {
-                var view = await store.OpenViewAsync(Prefix, new ConfigurationCodec(), ct).ConfigureAwait(false);
-                await using var disposal = view.ConfigureAwait(false);
-                failure = null;
-                for (var state = view.Current; ;)
+                await foreach (var batch in store.WatchBatchesAsync(Prefix, isPrefix: true, ct: ct).ConfigureAwait(false))
                 {
-                    Publish(state, log);
+                    failure = null;
+                    if (!Apply(batch))
+                        continue;
+                    if (Publish() && all.TrueForAll(source => source.values is not null))
+                        SignalReload();
                     isLoaded = true;
                     onLoaded();
-                    state = await view.WaitUntilAsync(next => !ReferenceEquals(next.Items, state.Items), ct).ConfigureAwait(false);
                 }
+                throw new NotAppliedException(NotAppliedReason.NoQuorum, "The store has ended the watch.");
             }
             catch (Exception e) when (e is PaxosException or ObjectDisposedException)
             {
@@ -97,56 +122,89 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
     [LoggerMessage(LogLevel.Warning, "The configuration ignores a setting. {Reason}")]
     private static partial void LogIgnored(ILogger log, string reason);
 
+    [LoggerMessage(LogLevel.Error, "The register '{Key}' is malformed, so its last good values stay, if it had any. {Reason}")]
+    private static partial void LogMalformed(ILogger log, string key, string reason);
+
     [LoggerMessage(LogLevel.Error, "The app has failed to handle a change of the registers '{Prefix}'.")]
     private static partial void LogCallbackFailure(ILogger log, string prefix, Exception cause);
 
-    private void Publish(RegisterViewState<ConfigurationValue> state, ILogger log)
+    // The binder takes a null for a value, which would overwrite the default of a property.
+    private bool HasEarlierValue(string key) =>
+        configuration?.Providers.TakeWhile(provider => provider != this).Any(provider => provider.TryGet(key, out _)) ?? true;
+
+    /// <returns>False if the batch concerns no register of this source.</returns>
+    private bool Apply(RegisterBatch batch)
     {
-        var current = state.Items.ToDictionary(item => item.Key, item => item.Value.Value);
-        // A view that was opened again does not know the last good values.
-        foreach (var key in state.Unreadable.Keys.Where(registers.ContainsKey))
-            current.TryAdd(key, registers[key]);
-        registers = current;
+        var changes = batch.Events.Where(change => IsBelowPrefix(change.Key)).ToList();
+        if (batch.IsReset)
+        {
+            var existing = changes.Select(change => change.Key).ToHashSet();
+            foreach (var gone in registers.Keys.Where(place => !existing.Contains(place.Key)).ToList())
+                registers.Remove(gone);
+            malformed = malformed.Where(register => existing.Contains(register.Key)).ToDictionary();
+        }
+        changes.ForEach(Apply);
+        return batch.IsReset || changes.Count > 0;
+    }
+
+    private void Apply(RegisterEvent change)
+    {
+        var (key, root) = (change.Key, PathOf(change.Key));
+        var place = (root.AsSpan().Count(':'), key);
+        var isLogged = malformed.Remove(key, out var version) && version == change.Version;
+        try
+        {
+            if (change.Value is { } bytes)
+                registers[place] = Locate(change, root, ConfigurationCodec.Decode(bytes));
+            else
+                registers.Remove(place);
+        }
+        catch (FormatException e)
+        {
+            malformed[key] = change.Version;
+            if (!isLogged)
+                LogMalformed(Log, key, e.Message);
+        }
+    }
+
+    private ConfiguredRegister Locate(RegisterEvent change, string root, ConfigurationValue value)
+    {
+        var settings = Array.ConvertAll(value.Settings, setting => (Path: Full(setting.Key), setting.Value));
+        if (Array.Exists(settings, setting => IsReserved(setting.Path)))
+            LogIgnored(Log, $"The register '{change.Key}' cannot set the section {Reserved}.");
+        return new(
+            change.Key, change.Version, root, Array.FindAll(settings, setting => IsAllowed(setting.Path)),
+            [.. value.Arrays.Select(Full).Where(IsAllowed)]);
+
+        string Full(string below) => (section + root + below).TrimStart(':');
+        static bool IsAllowed(string path) => path.Length > 0 && !IsReserved(path);
+    }
+
+    /// <returns>True if the values have changed.</returns>
+    private bool Publish()
+    {
+        var owners = new Dictionary<string, string>(registers.Count, StringComparer.OrdinalIgnoreCase);
         HashSet<string> ignored = [];
-        var merged = Merge(ignored);
+        foreach (var register in registers.Values.Where(register => !owners.TryAdd(register.Root, register.Key)))
+            ignored.Add($"The register '{owners[register.Root]}' overrides '{register.Key}', because both have the same path.");
         foreach (var reason in ignored.Except(warnings))
-            LogIgnored(log, reason);
+            LogIgnored(Log, reason);
         warnings = ignored;
-        if (values?.Has(merged) == true)
-            return;
-        values = new Values(merged);
+        var revision = new RegisterRevision([.. registers.Values]);
+        // The barrier lets at least one of two sources that load at once see the values of the other.
+        return Interlocked.Exchange(ref values, revision)?.HasValuesOf(revision) != true;
+    }
+
+    private void SignalReload()
+    {
         try
         {
             Interlocked.Exchange(ref reload, new ConfigurationReloadToken()).OnReload();
         }
         catch (AggregateException e)
         {
-            LogCallbackFailure(log, Prefix, e.Flatten());
+            LogCallbackFailure(Log, Prefix, e.Flatten());
         }
-    }
-
-    // A register overrides the documents above it. At the same depth, the last key in ordinal order wins.
-    private Dictionary<string, string?> Merge(HashSet<string> ignored)
-    {
-        var merged = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-        var owners = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        var ordered = registers.Keys.Where(IsBelowPrefix).Select(key => (Key: key, Path: PathOf(key)))
-            .OrderBy(register => register.Path.AsSpan().Count(':')).ThenBy(register => register.Key, StringComparer.Ordinal);
-        foreach (var (key, root) in ordered)
-        {
-            if (owners.TryGetValue(root, out var other))
-                ignored.Add($"The register '{key}' overrides '{other}', because both have the same path.");
-            owners[root] = key;
-            foreach (var (below, value) in registers[key].Settings)
-            {
-                var path = (section + root + below).TrimStart(':');
-                if (IsReserved(path))
-                    ignored.Add($"The register '{key}' cannot set the section {Reserved}.");
-                else if (path.Length > 0)
-                    merged[path] = value;
-            }
-        }
-        return merged;
     }
 
     // The prefix "shop" has the keys "shop" and "shop/limit", but not "shopping".
@@ -155,14 +213,4 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
 
     private string PathOf(string key) =>
         string.Concat(key[Prefix.Length..].Split(['/', ':'], StringSplitOptions.RemoveEmptyEntries).Select(name => $":{name}"));
-
-    private sealed class Values : ConfigurationProvider
-    {
-        public static readonly Values None = new([]);
-
-        public Values(Dictionary<string, string?> settings) => Data = settings;
-
-        public bool Has(Dictionary<string, string?> settings) =>
-            Data.Count == settings.Count && settings.All(setting => TryGet(setting.Key, out var value) && value == setting.Value);
-    }
 }

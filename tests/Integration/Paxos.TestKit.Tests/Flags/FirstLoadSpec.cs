@@ -62,7 +62,25 @@ public sealed class FirstLoadSpec
         Assert.Same(options.Value, options.Value);
     });
 
+    [Fact]
+    public Task No_reload_is_signalled_before_all_prefixes_are_loaded() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartWithoutQuorumAsync("a", app =>
+        {
+            FlagApp.AddPaxos(app.AddPaxosConfiguration("app/left", "App:Left").AddPaxosConfiguration("app/right", "App:Right"));
+            app.Services.AddOptions<Pair>().BindConfiguration("App");
+        });
+        List<(int, int)> seen = [];
+        var monitor = cluster.ServicesOf("a").GetRequiredService<IOptionsMonitor<Pair>>();
+        using var callback = monitor.OnChange(pair => seen.Add((pair.Left, pair.Right)));
+        cluster.Start("b");
+        cluster.Start("c");
+        await cluster.ReadyAsync();
+        Assert.Equal([(1, 1)], seen);
+    });
+
     [Theory]
+    [InlineData("0", "on start")]
     [InlineData("many", "on start")]
     [InlineData("{ \"left\": 1,", "on start")]
     [InlineData("{ \"left\": 1,", "on start, before the source is added")]
@@ -72,7 +90,7 @@ public sealed class FirstLoadSpec
         VirtualTime.RunAsync(() => CorrectAsync(value, check));
 
     [Fact]
-    public async Task No_service_or_request_sees_a_default_or_half_a_transaction_through_any_fault()
+    public async Task No_service_or_snapshot_of_options_has_a_default_or_half_a_transaction_through_any_fault()
     {
         var restarts = 0;
         await VirtualTime.RunAsync(seeds: 4, async () =>
@@ -86,20 +104,20 @@ public sealed class FirstLoadSpec
             await cluster.StartAppAsync("client", app.Configure);
             string[] all = [.. cluster.Names, "client"];
 
-            await cluster.ExploreAsync(FaultKinds.All, TimeSpan.FromSeconds(30), RequestAsync, on: all);
+            await cluster.ExploreAsync(FaultKinds.All, TimeSpan.FromSeconds(30), ReadAndWriteAsync, on: all);
 
             await cluster.ReadyAsync();
             await FlagApp.SetPairAsync(cluster["a"].Registers, int.MaxValue);
             await cluster.UntilAsync(() => all.All(name => FlagApp.PairOf(cluster, name).Left == int.MaxValue), "all have the last values");
             Assert.All(app.Seen, seen => Assert.True(seen.Left > 0 && seen.Left == seen.Right, $"{seen}"));
-            Assert.Contains(app.Seen, seen => seen is ("request", > 1, _));
+            Assert.Contains(app.Seen, seen => seen is ("snapshot", > 1, _));
             if (app.Seen.Exists(seen => seen is ("constructor", > 1, _)))
                 restarts++;
 
-            async Task RequestAsync(string name, int number)
+            async Task ReadAndWriteAsync(string name, int number)
             {
                 using var scope = cluster.ServicesOf(name).CreateScope();
-                app.Note("request", scope.ServiceProvider.GetRequiredService<IOptionsSnapshot<Pair>>().Value);
+                app.Note("snapshot", scope.ServiceProvider.GetRequiredService<IOptionsSnapshot<Pair>>().Value);
                 await FlagApp.SetPairAsync(scope.ServiceProvider.GetRequiredService<IRegisterStore>(), number + 2);
             }
         });

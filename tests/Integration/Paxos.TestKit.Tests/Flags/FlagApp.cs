@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -32,6 +33,16 @@ internal sealed class FlagApp
 
     public static Task SetAsync(SimulatedCluster cluster, string key, string value) =>
         cluster["a"].Registers.WriteAsync(key, Encoding.UTF8.GetBytes(value));
+
+    /// <summary>Returns when the configuration of node a has seen the write. It must have the prefix "app" without a section.</summary>
+    public static async Task SetAndAwaitAsync(SimulatedCluster cluster, string key, string value)
+    {
+        var settings = cluster.ServicesOf("a").GetRequiredService<IConfiguration>();
+        var mark = $"{settings["mark"]}x";
+        await SetAsync(cluster, key, value);
+        await SetAsync(cluster, "app/mark", mark);
+        await cluster.UntilAsync(() => settings["mark"] == mark, "the write has arrived");
+    }
 
     public static Task SetPairAsync(IRegisterStore store, int number) => store.TransactAsync(new RegisterTransaction
     {

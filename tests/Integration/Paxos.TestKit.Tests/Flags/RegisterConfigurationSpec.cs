@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -22,6 +23,10 @@ public sealed class RegisterConfigurationSpec
         ("app/null", "null", "null", null),
         ("app/share", "//server/share", "share", "//server/share"),
         ("app/bom", "\uFEFFon", "bom", "on"),
+        ("app/echo", "hi\n", "echo", "hi"),
+        ("app/lines", "a\r\n\r\n", "lines", "a\r\n"),
+        ("app/kept", "\"hi\\n\"\n", "kept", "hi\n"),
+        ("app/surrogate", "\"\\ud800\"", "surrogate", null),
         ("app/a/b", "deep", "A:B", "deep"),
         ("app/list", "[1, 2]", "list:1", "2"),
         ("app/doc", "\uFEFF// note\n{ \"x\": { \"y\": 1, }, \"z\": 1 } // end", "doc:x:y", "1"),
@@ -32,6 +37,7 @@ public sealed class RegisterConfigurationSpec
         ("app/broken", "{ \"x\": 1", "broken:x", null),
         ("app/two", "{ \"x\": 1 }, \"y\": 2", "two:x", null),
         ("apple", "other", "le", null),
+        ("apples", "{ broken", "les", null),
         ("app/pAXOS/Node", "evil", "Paxos:Node", "a"),
         ("app", "{ \"top\": 1, \"paxos\": { \"Join\": 1 }, \"PAXOS:Insecure\": true }", "top", "1"),
     ];
@@ -42,12 +48,53 @@ public sealed class RegisterConfigurationSpec
         await using var cluster = await HostedCluster.StartAsync(nodes: 1, Configure);
         foreach (var (key, value, _, _) in Values)
             await FlagApp.SetAsync(cluster, key, value);
+        await cluster["a"].Registers.WriteAsync("app/wide", Encoding.Unicode.GetBytes("\uFEFF{ \"x\": \"ä\" }\r\n"));
+        await cluster["a"].Registers.WriteAsync("app/big", Encoding.BigEndianUnicode.GetBytes("\uFEFFä\r\n"));
+        await cluster["a"].Registers.WriteAsync("app/latin", Encoding.Latin1.GetBytes("ä"));
+        await cluster["a"].Registers.WriteAsync("app/marked", (byte[])[.. Encoding.UTF8.Preamble, 0xE4]);
         await cluster.RestartAsync("a");
         await cluster.ReadyAsync();
         var settings = cluster.ServicesOf("a").GetRequiredService<IConfiguration>();
         Assert.All(Values, row => Assert.Equal(row.Expected, settings[row.Path]));
         Assert.Equal("Node", Assert.Single(settings.GetSection("Paxos").GetChildren()).Key);
         Assert.All(["'app/broken'", "'app/twice'", "overrides 'app/Case'", "'app' cannot set"], text => AssertLogged(cluster, "a", text));
+        Assert.Equal(("ä", "ä", null, null), (settings["wide:x"], settings["big"], settings["latin"], settings["marked"]));
+        var log = string.Join('\n', cluster.LogOf("a").Select(line => line.Message));
+        Assert.Matches(@"'app/broken' is malformed, so its last good values stay.*LineNumber.*begins with \[ or \{ needs JSON quotes", log);
+        Assert.Matches("'app/latin' is malformed.*neither UTF-8", log);
+        Assert.DoesNotMatch("apples|ConfigurationValue", log);
+    });
+
+    [Fact]
+    public Task An_array_replaces_the_array_of_earlier_sources() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await HostedCluster.StartAsync(nodes: 1, app =>
+        {
+            app.Configuration.AddInMemoryCollection(
+                Enumerable.Range(0, 3).Select(i => KeyValuePair.Create($"shop:hosts:{i}", (string?)$"d{i}")));
+            Configure(app);
+        });
+        var settings = cluster.ServicesOf("a").GetRequiredService<IConfiguration>();
+        (string Key, string Value, string[] Expected)[] steps =
+        [
+            ("app", "[]", ["d0", "d1", "d2"]),
+            ("app/shop", "{ \"hosts\": { \"0\": \"x\" } }", ["x", "d1", "d2"]),
+            ("app/shop", "{ \"HOSTS\": [\"x\"] }", ["x"]),
+            ("app/shop", "{ \"hosts\": [\"x\", \"y\"] }", ["x", "y"]),
+            ("app/shop/hosts", "[]", []),
+            ("app/shop/hosts", "[\"z\"]", ["z"]),
+            ("app/shop/hosts/1", "w", ["z", "w"]),
+        ];
+        foreach (var (key, value, expected) in steps)
+        {
+            await FlagApp.SetAndAwaitAsync(cluster, key, value);
+            Assert.Equal(expected, settings.GetSection("shop:hosts").GetChildren().Select(host => host.Value));
+            Assert.Equal((expected.ElementAtOrDefault(2), "a"), (settings["shop:hosts:2"], settings["Paxos:Node"]));
+        }
+        await FlagApp.SetAndAwaitAsync(cluster, "app/pairs", "[{ \"left\": 1 }]");
+        var pair = new Pair { Right = 7 };
+        settings.Bind("pairs:0", pair);
+        Assert.Equal((1, 7), (pair.Left, pair.Right));
     });
 
     [Theory]
