@@ -55,7 +55,7 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
         }
     }
 
-    private async Task<Problem?> RefuseAsync(HttpContext context)
+    public async Task<Problem?> RefuseAsync(HttpContext context)
     {
         // A browser adds the operator's cookies to such a request.
         if (WebOrigin.IsForeign(context.Request))

@@ -19,19 +19,7 @@ internal sealed class EarlyServer(IHostedService server, IRequestGate gate) : IH
         return gate;
     }
 
-    public Task ListenAsync(CancellationToken ct)
-    {
-        // The server creates the middleware before its first await.
-        EarlyOptions.SkipsValidation = true;
-        try
-        {
-            return server.StartAsync(ct);
-        }
-        finally
-        {
-            EarlyOptions.SkipsValidation = false;
-        }
-    }
+    public Task ListenAsync(CancellationToken ct) => server.StartAsync(ct);
 
     public Task StartAsync(CancellationToken cancellationToken)
     {

@@ -77,7 +77,7 @@ internal sealed partial class FirstLoad : IHealthCheck
     private static string? WhyInvalid(IServiceProvider services, Action createServices)
     {
         var early = services.GetRequiredService<EarlyOptions>();
-        early.Evict();
+        early.OnLoaded();
         try
         {
             services.GetRequiredService<IStartupValidator>().Validate();

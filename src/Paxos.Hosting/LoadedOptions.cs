@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Options;
+using Paxos.Actors.Platforms;
 
 namespace Paxos.Hosting;
 
@@ -43,57 +43,38 @@ internal sealed class LoadedOptionsFactory<T>(
         {
             return fallback.Create(new OptionsFactory<T>(setups, laterSetups, validations), name, read);
         }
-        catch (OptionsValidationException) when (read.SawDefaults && EarlyOptions.SkipsValidation)
-        {
-            return new OptionsFactory<T>(setups, laterSetups).Create(name);
-        }
         catch (Exception e)
         {
             early.OnFailure(e);
             // A monitor keeps an exception too.
-            early.Add(cache, name);
+            cache.TryRemove(name);
             throw;
         }
         finally
         {
+            // A cached object would give the defaults to a reader without the DefaultsBan noticing it.
             if (read.SawDefaults)
-                early.Add(cache, name);
+                cache.TryRemove(name);
         }
     }
 }
 
-/// <summary>Evicts the options that were created before the first load. A monitor keeps those that have no change token.</summary>
+/// <summary>Knows whether the first load is over, and which exceptions come from options.</summary>
 internal sealed class EarlyOptions
 {
-    private readonly ConcurrentDictionary<(Type, string), Action> evictions = new();
     private readonly ConditionalWeakTable<Exception, object?> failures = [];
     private volatile bool isLoaded;
 
-    /// <summary>True while this thread creates the middleware that serves only until the first load.</summary>
-    [field: ThreadStatic]
-    public static bool SkipsValidation { get; set; }
-
     public bool IsLoaded => isLoaded;
 
-    public void OnFailure(Exception failure) => failures.TryAdd(failure, null);
+    public void OnFailure(Exception failure)
+    {
+        failures.TryAdd(failure, null);
+        DefaultsBan.OnFailure(failure);
+    }
 
     /// <summary>Returns true if the binding or the validation of options has thrown the exception, or its cause.</summary>
     public bool HasCaused(Exception? e) => e is not null && (failures.TryGetValue(e, out _) || HasCaused(e.InnerException));
 
-    public void Add<T>(IOptionsMonitorCache<T> cache, string name)
-        where T : class
-    {
-        if (!isLoaded)
-            evictions[(typeof(T), name)] = () => cache.TryRemove(name);
-        // Evict may have run meanwhile.
-        if (isLoaded)
-            cache.TryRemove(name);
-    }
-
-    public void Evict()
-    {
-        isLoaded = true;
-        foreach (var evict in evictions.Values)
-            evict();
-    }
+    public void OnLoaded() => isLoaded = true;
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Primitives;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Hosting;
@@ -44,9 +45,6 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
 
     public ILogger Log { get; private set; } = NullLogger.Instance;
 
-    private RegisterRevision Current =>
-        ConfigurationRead.Of(this, values) is RegisterRevision pinned ? OptionsAttempt.RevisionOf(this, pinned) : RegisterRevision.None;
-
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
         configuration = builder as IConfigurationRoot;
@@ -55,7 +53,7 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
 
     public bool TryGet(string key, out string? value)
     {
-        var revision = Current;
+        var revision = ValuesFor(key, withChildren: false);
         if (!revision.TryGet(key, out value))
             return revision.IsInArray(key) && HasEarlierValue(key);
         OptionsAttempt.OnRead(this, revision.OwnerOf(key));
@@ -63,7 +61,7 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
     }
 
     public IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
-        Current.GetChildKeys(earlierKeys, parentPath);
+        ValuesFor(parentPath ?? "", withChildren: true).GetChildKeys(earlierKeys, parentPath);
 
     public IChangeToken GetReloadToken() => Volatile.Read(ref reload);
 
@@ -116,6 +114,9 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
 
     private static bool IsReserved(string path) => path.Split(':', 2)[0].Equals(Reserved, StringComparison.OrdinalIgnoreCase);
 
+    private static bool IsWithin(string path, string parent) =>
+        parent.Length == 0 || $"{path}:".StartsWith($"{parent}:", StringComparison.OrdinalIgnoreCase);
+
     [LoggerMessage(LogLevel.Warning, "The configuration keeps its values, but cannot follow the registers '{Prefix}'. {Reason}")]
     private static partial void LogStale(ILogger log, string prefix, string reason);
 
@@ -127,6 +128,15 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
 
     [LoggerMessage(LogLevel.Error, "The app has failed to handle a change of the registers '{Prefix}'.")]
     private static partial void LogCallbackFailure(ILogger log, string prefix, Exception cause);
+
+    private RegisterRevision ValuesFor(string path, bool withChildren)
+    {
+        if (ConfigurationRead.Of(this, values) is RegisterRevision pinned)
+            return OptionsAttempt.RevisionOf(this, pinned);
+        if (!IsReserved(path) && (IsWithin(path, section) || (withChildren && IsWithin(section, path))))
+            DefaultsBan.OnRead(path, isRootSource: section.Length == 0);
+        return RegisterRevision.None;
+    }
 
     // The binder takes a null for a value, which would overwrite the default of a property.
     private bool HasEarlierValue(string key) =>

@@ -105,6 +105,8 @@ internal sealed class StartGate : IHostedLifecycleService
     {
         for (var index = 0; index < created.Length; index++)
             created[index] ??= Create(index);
+        if (server is not null)
+            requests!.CreateMiddleware();
     }
 
     private IHostedService Create(int index) => (IHostedService)ServiceOwner.Create(services, descriptors[index]);

@@ -13,6 +13,9 @@ internal interface IRequestGate
     /// <summary>Returns true for the type of the hosted service that runs the web server.</summary>
     bool IsServer(Type? hostedService);
 
-    /// <summary>Lets all requests pass. The server must have started.</summary>
+    /// <summary>Creates the app's middleware, unless it exists. The server must have started. A failed call may be repeated.</summary>
+    void CreateMiddleware();
+
+    /// <summary>Lets all requests pass. The middleware must exist.</summary>
     void Open();
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Text;
 using Akka.Actor;
 using Akka.Hosting;
@@ -85,6 +86,34 @@ public sealed class ConfigurationGateTests
         await app.StopAsync();
     }
 
+    [Fact]
+    public async Task Concurrent_requests_never_see_half_a_transaction()
+    {
+        const int LastPrice = 50;
+        await using var app = Build();
+        var starting = app.StartAsync();
+        using var http = await ConnectAsync(app);
+        await SetAsync(app, 1);
+        await starting.WaitAsync(Patience);
+
+        string[] paths = ["/monitor", "/snapshot", "/monitor", "/snapshot"];
+        var readers = Task.WhenAll(paths.Select(path => Task.Run(async () =>
+        {
+            HashSet<int> prices = [];
+            while (!prices.Contains(LastPrice))
+            {
+                var shop = (await http.GetFromJsonAsync<Shop>(path))!;
+                Assert.Equal($"{shop.Price}", shop.Label);
+                prices.Add(shop.Price);
+            }
+            return prices.Count;
+        })));
+        for (var price = 2; price <= LastPrice; price++)
+            await SetAsync(app, price);
+        Assert.Contains(await readers.WaitAsync(Patience), revisions => revisions > 1);
+        await app.StopAsync();
+    }
+
     private static async Task SetAsync(WebApplication app, int price)
     {
         var (paxos, value) = (app.Services.GetRequiredService<IPaxos>(), Encoding.UTF8.GetBytes($"{price}"));
@@ -96,7 +125,8 @@ public sealed class ConfigurationGateTests
     private async Task<HttpClient> ConnectAsync(WebApplication app)
     {
         await listening.Task.WaitAsync(Patience);
-        return app.GetTestClient();
+        var handler = app.GetTestServer().CreateHandler(context => context.Connection.RemoteIpAddress = IPAddress.Loopback);
+        return new HttpClient(handler) { BaseAddress = new Uri("http://localhost") };
     }
 
     private WebApplication Build(Action<IServiceCollection>? betweenReads = null)
@@ -116,6 +146,8 @@ public sealed class ConfigurationGateTests
         var app = builder.Build();
         app.UseMiddleware<PriceHeader>();
         app.MapGet("/price", (IOptions<Shop> shop) => shop.Value.Price);
+        app.MapGet("/monitor", (IOptionsMonitor<Shop> shop) => shop.CurrentValue);
+        app.MapGet("/snapshot", (IOptionsSnapshot<Shop> shop) => shop.Value);
         app.MapGet("/orders/{id}", (string id) => id);
         app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("liveness") }).WithDisplayName("Live");
         app.MapHealthChecks("/ready");
