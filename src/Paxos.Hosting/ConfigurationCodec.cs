@@ -11,6 +11,10 @@ internal sealed record ConfigurationValue(KeyValuePair<string, string?>[] Settin
 /// <summary>Reads a register as a JSON document, a JSON string, or plain text.</summary>
 internal static class ConfigurationCodec
 {
+    // Each setting repeats its whole path, so a document of 40 KB could otherwise need gigabytes.
+    private const int MaxSettings = 100_000;
+    private const int MaxPathCharacters = 10_000_000;
+
     // If the encoding had no BOM of its own, a BOM would make the reader change to a lenient UTF-8.
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
 
@@ -32,6 +36,10 @@ internal static class ConfigurationCodec
         {
             throw new FormatException("The value is neither UTF-8, nor UTF-16 with a BOM.", e);
         }
+        catch (InvalidDataException e)
+        {
+            throw new FormatException(e.Message, e);
+        }
         catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
         {
             throw new FormatException($"{e.Message} Text that begins with [ or {{ needs JSON quotes.", e);
@@ -49,6 +57,10 @@ internal static class ConfigurationCodec
             var root = JsonElement.ParseValue(ref reader);
             // It throws if more than comments follow.
             reader.Read();
+            var (settings, characters) = (0L, 0L);
+            Measure(root, pathLength: 0, ref settings, ref characters);
+            if (settings > MaxSettings || characters > MaxPathCharacters)
+                throw new InvalidDataException($"A document may have {MaxSettings} settings, and {MaxPathCharacters} path characters.");
             if (first is JsonTokenType.StartObject or JsonTokenType.StartArray or JsonTokenType.String)
                 return new(new JsonSettings().Parse(text), [.. ArraysIn(root, "")]);
             // Before .NET 10, the provider reads it as an empty string.
@@ -60,6 +72,21 @@ internal static class ConfigurationCodec
             // Only a document can be malformed. Any other text is a value.
         }
         return new([new("", text switch { [.. var line, '\r', '\n'] => line, [.. var line, '\n'] => line, _ => text })], []);
+    }
+
+    private static void Measure(JsonElement element, int pathLength, ref long settings, ref long characters)
+    {
+        (settings, characters) = (settings + 1, characters + pathLength);
+        if (element.ValueKind is JsonValueKind.Array)
+        {
+            foreach (var item in element.EnumerateArray())
+                Measure(item, pathLength + ":0".Length, ref settings, ref characters);
+        }
+        else if (element.ValueKind is JsonValueKind.Object)
+        {
+            foreach (var member in element.EnumerateObject())
+                Measure(member.Value, pathLength + 1 + member.Name.Length, ref settings, ref characters);
+        }
     }
 
     private static IEnumerable<string> ArraysIn(JsonElement element, string path) => element.ValueKind switch

@@ -101,7 +101,7 @@ internal sealed partial class RegisterConfiguration : IConfigurationSource, ICon
                 }
                 throw new NotAppliedException(NotAppliedReason.NoQuorum, "The store has ended the watch.");
             }
-            catch (Exception e) when (e is PaxosException or ObjectDisposedException)
+            catch (Exception e) when (e is PaxosException or ObjectDisposedException || (IsLoaded && !ct.IsCancellationRequested))
             {
                 // An operator may grant a missing permission. The pause comes first, because the watch also ends at a shutdown.
                 await Task.Delay(RetryInterval, time, ct).ConfigureAwait(false);

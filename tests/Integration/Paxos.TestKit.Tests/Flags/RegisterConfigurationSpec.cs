@@ -130,6 +130,23 @@ public sealed class RegisterConfigurationSpec
         await cluster.UntilAsync(() => !settings.GetSection("doc").Exists(), "the document is gone");
     });
 
+    [Theory]
+    [InlineData(20_000, 10_000)]
+    [InlineData(1, 100_000)]
+    public Task A_document_that_flattens_to_too_much_keeps_its_last_values(int nameLength, int items) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await HostedCluster.StartAsync(nodes: 1, Configure);
+        var settings = cluster.ServicesOf("a").GetRequiredService<IConfiguration>();
+        await FlagApp.SetAsync(cluster, "app/doc", "{ \"x\": 1 }");
+
+        await FlagApp.SetAsync(cluster, "app/doc", $"{{ \"{new string('k', nameLength)}\": [{string.Join(',', new int[items])}] }}");
+        await FlagApp.SetAsync(cluster, "app/later", "2");
+
+        await cluster.UntilAsync(() => settings["later"] == "2", "the later register has arrived");
+        Assert.Equal("1", settings["doc:x"]);
+        AssertLogged(cluster, "a", "may have 100000 settings");
+    });
+
     private static void Configure(IHostApplicationBuilder app) => FlagApp.AddPaxos(app.AddPaxosConfiguration("app"));
 
     private static void AssertLogged(SimulatedCluster cluster, string name, string text) =>
