@@ -1,5 +1,6 @@
 import { App } from './app.js';
 import { h } from './dom.js';
+import { guardAddress } from './drafts.js';
 import * as cluster from './views/cluster.js';
 import * as data from './views/data.js';
 import * as learn from './views/learn.js';
@@ -46,5 +47,6 @@ app.nodes.follow(() => {
   else
     connection.replaceChildren(`${location.host} is away. The page goes on with `, h('a', { href: `${app.node}/${location.hash}` }, `node ${status.node}`));
 });
+addEventListener('hashchange', guardAddress);
 addEventListener('hashchange', show);
 show();
