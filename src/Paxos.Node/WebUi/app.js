@@ -4,7 +4,10 @@ import { Nodes } from './nodes.js';
 /** How long a node may take to begin its answer. By default, nodes answer calls within 5 seconds, and a change of the members within 10. */
 const timeoutMs = 12_000;
 
-/** An answer of a node that is not a success. The message is the node's own explanation. */
+/** How long a node may take to answer the probe before a change, if another node can be asked. */
+const probeMs = 3000;
+
+/** A request that did not succeed. If a node has answered, the message is its own explanation. */
 export class ApiError extends Error {
   /**
    * @param {number} status 0: no node could be reached.
@@ -17,6 +20,16 @@ export class ApiError extends Error {
     this.status = status;
     this.type = type;
     this.headers = headers;
+  }
+
+  /**
+   * What became of a change. refused: a node has said no. unsent: it reached no node. unknown: it may have been applied.
+   * @returns {'refused' | 'unsent' | 'unknown'}
+   */
+  get outcome() {
+    if (this.status === 0)
+      return this.type === 'lost' ? 'unknown' : 'unsent';
+    return this.status < 500 || this.status === 503 || this.status === 507 ? 'refused' : 'unknown';
   }
 
   /** @param {Response} response */
@@ -57,7 +70,8 @@ export class App {
    * Sends a request, and returns the answer if it is a success (2xx). Asks for a token if the cluster has users.
    *
    * A request that does not change anything goes on with the next node if this one is away. So does a change with an `Idempotency-Key`.
-   * Any other change may have happened when the connection broke, so the visitor must decide.
+   * Any other change may have happened when the connection broke, so the visitor must decide. The browser does not tell a refused
+   * connection from a broken one. So a change goes only to a node that has just answered a probe, as in the CLI.
    * @param {string} path For example `/v1/status`.
    * @param {RequestInit} [options]
    * @returns {Promise<Response>}
@@ -65,12 +79,17 @@ export class App {
    */
   async api(path, options = {}) {
     const method = options.method ?? 'GET';
-    const mayRepeat = method === 'GET' || new Headers(options.headers).has('Idempotency-Key');
+    // A scenario changes nothing.
+    const isChange = method !== 'GET' && !path.startsWith('/v1/scenarios');
+    const mayRepeat = !isChange || new Headers(options.headers).has('Idempotency-Key');
     /** @type {Response | undefined} */
     let refusal;
     /** @type {number | undefined} When the first copy of a change was sent that got no answer. */
     let lostAt;
-    for (const node of [...this.#addresses]) {
+    const nodes = [...this.#addresses];
+    for (const node of nodes) {
+      if (isChange && !await this.#answers(node, node === nodes.at(-1) ? timeoutMs : probeMs))
+        continue;
       const [sentAt, headers] = [performance.now(), new Headers(options.headers)];
       // The node then does not apply the change if it may have forgotten the key.
       if (lostAt !== undefined)
@@ -92,8 +111,7 @@ export class App {
       } catch (error) {
         if (error instanceof ApiError || options.signal?.aborted)
           throw error;
-        // A scenario changes nothing.
-        if (method !== 'GET' && !path.startsWith('/v1/scenarios'))
+        if (isChange)
           lostAt ??= sentAt;
         if (!mayRepeat)
           break;
@@ -101,7 +119,17 @@ export class App {
     }
     if (lostAt !== undefined)
       throw new ApiError(0, 'lost', 'The connection broke before the node answered. The change may have happened. Look before you try again.');
-    throw refusal ? await ApiError.from(refusal) : new ApiError(0, 'unreachable', 'No node answers. The page tries again.');
+    if (refusal)
+      throw await ApiError.from(refusal);
+    throw new ApiError(0, 'unreachable', `No node answers.${isChange ? ' Nothing was changed.' : ''}`);
+  }
+
+  /**
+   * @param {string} node
+   * @param {number} patienceMs
+   */
+  #answers(node, patienceMs) {
+    return this.ask(node, '/health/live', {}, patienceMs).then((response) => response.arrayBuffer()).then(() => true, () => false);
   }
 
   /**
