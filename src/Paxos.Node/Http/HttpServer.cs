@@ -119,6 +119,7 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
             new ListRoutes(() => lists).Map(app, new RetirementRoute(() => lists, audit));
         if (setup.Members is { } members)
             new MemberRoutes(() => members, () => decisions.Status, audit).Map(app);
+        CallerRoute.Map(app);
         if (setup.Users is { } users)
             new UserRoutes(users, setup.Registers, audit).Map(app);
         else

@@ -1,5 +1,8 @@
-import { askForToken } from './login.js';
+import { Login } from './login.js';
 import { Nodes } from './nodes.js';
+import { authorizationOf, readToken } from './token.js';
+
+/** @typedef {RequestInit & { token?: string | null }} Options `token` is tried instead of the stored one. A 401 then opens no sign-in. */
 
 /** How long a node may take to begin its answer. By default, nodes answer calls within 5 seconds, and a change of the members within 10. */
 const timeoutMs = 12_000;
@@ -46,11 +49,15 @@ export class App {
   /** The addresses of all known nodes. The first one is asked first. */
   #addresses = [location.origin];
 
-  /** @type {Promise<void> | undefined} */
-  #login;
+  login = new Login(this);
 
   constructor() {
     this.nodes = new Nodes(this);
+  }
+
+  /** Undefined: the cluster has no users. */
+  get user() {
+    return this.login.user;
   }
 
   /** The address of the node that answers this page. */
@@ -73,7 +80,7 @@ export class App {
    * Any other change may have happened when the connection broke, so the visitor must decide. The browser does not tell a refused
    * connection from a broken one. So a change goes only to a node that has just answered a probe, as in the CLI.
    * @param {string} path For example `/v1/status`.
-   * @param {RequestInit} [options]
+   * @param {Options} [options]
    * @returns {Promise<Response>}
    * @throws {ApiError}
    */
@@ -133,32 +140,30 @@ export class App {
   }
 
   /**
-   * Sends a request to one node, and returns any answer but 401.
+   * Sends a request to one node, and returns any answer. After a 401, it is repeated once the same user has signed in again.
    * @param {string} node
    * @param {string} path
-   * @param {RequestInit} [options]
+   * @param {Options} [options]
    * @param {number} [patienceMs] How long the node may take to begin its answer.
    * @throws {TypeError | DOMException} The node cannot be reached, or does not answer.
    */
   async ask(node, path, options = {}, patienceMs = timeoutMs) {
     for (;;) {
-      const token = sessionStorage.getItem('token');
+      const token = options.token === undefined ? readToken() : options.token;
       const headers = new Headers(options.headers);
-      if (token)
-        headers.set('Authorization', `Bearer ${token}`);
+      if (token !== null)
+        headers.set('Authorization', authorizationOf(token));
       const ended = new AbortController();
       const end = () => ended.abort();
       options.signal?.addEventListener('abort', end);
       const timer = setTimeout(end, patienceMs);
       const response = await fetch(node + path, { ...options, headers, signal: ended.signal, cache: 'no-store', credentials: 'include' })
         .finally(() => clearTimeout(timer));
-      if (response.status !== 401)
+      if (response.status !== 401 || options.token !== undefined)
         return response;
       // Another request may have asked for the token meanwhile.
-      if (sessionStorage.getItem('token') === token) {
-        const refusal = await ApiError.from(response);
-        await (this.#login ??= askForToken(token ? refusal.message : '').finally(() => this.#login = undefined));
-      }
+      if (readToken() === token && !await this.login.renew())
+        return response;
     }
   }
 

@@ -25,6 +25,11 @@ export function mayLeave() {
   return lost.length === 0 || confirm(`${lost.join(' ')} Leave anyway?`);
 }
 
+/** Lets the page reload without a second question, after the visitor has accepted the loss. */
+export function discardDrafts() {
+  drafts.clear();
+}
+
 /**
  * Undoes a change of the address if the visitor wants to stay. It must be the first listener, because it hides the event from the others.
  * @param {HashChangeEvent} event

@@ -47,6 +47,13 @@ app.nodes.follow(() => {
   else
     connection.replaceChildren(`${location.host} is away. The page goes on with `, h('a', { href: `${app.node}/${location.hash}` }, `node ${status.node}`));
 });
+// The hash names the view, so the link must not change it.
+document.querySelector('.skip')?.addEventListener('click', (event) => {
+  event.preventDefault();
+  main.focus();
+});
 addEventListener('hashchange', guardAddress);
-addEventListener('hashchange', show);
-show();
+app.login.begin().then(() => {
+  addEventListener('hashchange', show);
+  show();
+});

@@ -7,6 +7,7 @@ using Paxos.ZooKeeper.Apache;
 namespace Paxos.Node.Http;
 
 [JsonSerializable(typeof(ActivityDocument))]
+[JsonSerializable(typeof(CallerDocument))]
 [JsonSerializable(typeof(User))]
 [JsonSerializable(typeof(PermissionsDocument))]
 [JsonSerializable(typeof(UsersDocument))]

@@ -11,6 +11,9 @@ internal sealed record ScenariosDocument(IReadOnlyList<ScenarioDocument> Items);
 
 internal sealed record UsersDocument(IReadOnlyList<User> Users);
 
+/// <param name="User">Null: the cluster has no users.</param>
+internal sealed record CallerDocument(User? User);
+
 /// <summary>All permissions of a user. A missing list is empty.</summary>
 internal sealed record PermissionsDocument(
     IReadOnlyList<string>? Read = null, IReadOnlyList<string>? Write = null, IReadOnlyList<string>? Admin = null);

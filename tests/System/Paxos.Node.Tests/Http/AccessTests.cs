@@ -62,6 +62,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
         (MemberRoutes.Members, "POST", "/v1/members", "root"),
         (MemberRoutes.Leader, "POST", "/v1/leader", "root"),
         (MemberRoutes.Healing, "POST", "/v1/healing", "root"),
+        (CallerRoute.Path, "GET", "/v1/caller", "reader writer lead reader-of-all root"),
         (UserRoutes.All, "GET", "/v1/users", "lead root"),
         (UserRoutes.Prefix, "PUT", "/v1/users/new", "lead root"),
         (UserRoutes.Prefix, "DELETE", "/v1/users/reader", "lead root"),
@@ -159,6 +160,18 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
         var answer = await client.GetStringAsync($"{server.Url}/v1/activity");
 
         Assert.Equal(isAllowed, answer.Contains("secret/name", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("writer", null, """{"user":{"name":"writer","read":[],"write":["a/"],"admin":[]}}""")]
+    [InlineData(Nobody, "reader", """{"user":{"name":"reader","read":["a/"],"write":[],"admin":[]}}""")]
+    [InlineData(Nobody, "admin", """{"user":{"name":"admin","read":[],"write":[],"admin":[""]}}""")]
+    [InlineData("lead", "admin", """{"user":{"name":"lead","read":[],"write":[],"admin":["a/"]}}""")]
+    public async Task A_caller_sees_its_name_and_permissions_but_no_token_hash(string user, string? certificate, string expected)
+    {
+        using var client = Client(tokens.GetValueOrDefault(user), certificate);
+
+        Assert.Equal(expected, await client.GetStringAsync($"{server.Url}/v1/caller"));
     }
 
     [Fact]

@@ -153,6 +153,7 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
         activity.Add("info", "A line.");
         foreach (var path in (string[])["/v1/status", "/v1/activity", "/v1/users", "/v1/backup", "/health/live", "/metrics", "/commands"])
             await ExpectAsync(200, "GET", path);
+        await ExpectAsync(200, "GET", "/v1/caller");
         await ExpectAsync(200, "GET", "/v1/last-copy");
         decisions.Protocol = ProtocolNames.Raft;
         await ExpectAsync(200, "GET", "/v1/status");
