@@ -52,7 +52,7 @@ internal sealed class ScenarioRoutes
         if (ScenarioLibrary.Open(name) is not { } scenario)
             return Problem.NotFound($"There is no scenario '{Excerpt.Of(name)}'. {All} lists them.");
         if (WhatIfOf(context, scenario) is not { } recorded)
-            return await PlayAsync(context, () => scenario);
+            return await PlayAsync(context, () => scenario, Animation.OfLesson);
         RequestInputs.Query("protocol").WarnIfPresent(context, "what-if returns a recording");
         context.Response.ContentType = "application/json; charset=utf-8";
         await context.Response.WriteAsync(ScenarioLibrary.WhatIf(recorded), context.RequestAborted);
@@ -75,10 +75,10 @@ internal sealed class ScenarioRoutes
     {
         if (await RequestBody.ReadAsync(context, MaxBytes) is not { } body)
             return Problem.BadRequest($"The scenario has more than {MaxBytes} bytes.");
-        return await PlayAsync(context, () => Scenario.Parse(RequestBody.TextOf(body), "scenario"));
+        return await PlayAsync(context, () => Scenario.Parse(RequestBody.TextOf(body), "scenario"), Animation.Of);
     }
 
-    private async Task<Problem?> PlayAsync(HttpContext context, Func<Scenario> open)
+    private async Task<Problem?> PlayAsync(HttpContext context, Func<Scenario> open, Func<Scenario, int, CancellationToken, Animation> play)
     {
         var protocol = RequestTarget.Parameter(context, "protocol")?.Trim().ToLowerInvariant();
         if (protocol is not null && !ProtocolNames.All.Contains(protocol))
@@ -100,7 +100,7 @@ internal sealed class ScenarioRoutes
             var scenario = protocol is null ? open() : open().For(protocol);
             if (scenario.Nodes.Count > MaxNodes || scenario.Steps.Count > MaxSteps)
                 return Problem.BadRequest($"A scenario has at most {MaxNodes} nodes and {MaxSteps} steps here. 'paxos scenario FILE' plays longer ones.");
-            animation = Animation.Of(scenario, MaxMessages, context.RequestAborted);
+            animation = play(scenario, MaxMessages, context.RequestAborted);
         }
         catch (ScenarioException e)
         {

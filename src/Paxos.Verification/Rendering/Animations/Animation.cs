@@ -7,6 +7,7 @@ namespace Paxos.Verification.Rendering;
 /// A run of a scenario as a series of pictures. The real protocol has run, and all texts are ready. So a page can show the run without
 /// knowing the protocol.
 /// </summary>
+/// <param name="Introduction">The lines of the introduction, without the source at its end.</param>
 /// <param name="Protocol"><c>paxos</c> or <c>raft</c>. Null: the scenario is about one decision.</param>
 /// <param name="Steps">The lines of the scenario, without comments.</param>
 internal sealed record Animation(
@@ -23,13 +24,23 @@ internal sealed record Animation(
     /// <param name="messages">How many messages the nodes may send.</param>
     /// <exception cref="ScenarioException">The nodes have sent more messages.</exception>
     /// <exception cref="OperationCanceledException"/>
-    public static Animation Of(Scenario scenario, int messages, CancellationToken cancellation)
+    public static Animation Of(Scenario scenario, int messages, CancellationToken cancellation) =>
+        Film(scenario, new RunLimits(messages, cancellation), isLesson: false);
+
+    /// <summary>Plays all steps, and ends with the result. A visitor's own run has no result, because it can always go on.</summary>
+    /// <inheritdoc cref="Of"/>
+    public static Animation OfLesson(Scenario scenario, int messages, CancellationToken cancellation) =>
+        Film(scenario, new RunLimits(messages, cancellation), isLesson: true);
+
+    private static Animation Film(Scenario scenario, RunLimits limits, bool isLesson)
     {
         var camera = new Camera(scenario);
-        scenario.Observe(new RunLimits(messages, cancellation), camera.See);
+        scenario.Observe(limits, camera.See);
+        if (isLesson)
+            camera.Conclude();
         return new Animation(
             scenario.Title,
-            scenario.Introduction,
+            [.. scenario.Introduction.TakeWhile(line => !line.StartsWith("Source:", StringComparison.Ordinal))],
             scenario.Protocol,
             [.. scenario.Nodes.Select(node => new AnimatedNode($"{node}", scenario.Configuration.IndexOfVoter(node) >= 0))],
             [.. scenario.Steps.Select(step => step.Text)],

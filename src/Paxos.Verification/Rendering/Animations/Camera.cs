@@ -53,6 +53,14 @@ internal sealed class Camera(Scenario scenario)
         comments.Clear();
     }
 
+    /// <summary>Ends the last frame in which something happens with the remaining comments and the result of the run.</summary>
+    public void Conclude()
+    {
+        var last = frames.FindLastIndex(frame => !frame.IsIdle);
+        string[] remarks = comments.Count > 0 ? [string.Join(' ', comments)] : [];
+        frames[last] = frames[last] with { Sentences = [.. frames[last].Sentences, .. remarks, narrator.TellResult()] };
+    }
+
     /// <summary>Finds out which messages were sent, which were lost, and which have arrived.</summary>
     private (List<AnimatedMessage> Sent, List<int> Lost, List<int> Arrived) Follow(Moment moment)
     {

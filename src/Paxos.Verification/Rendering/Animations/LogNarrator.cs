@@ -79,6 +79,23 @@ internal abstract class LogNarrator : Narrator
         }
     }
 
+    protected sealed override IEnumerable<Statement> Result()
+    {
+        var up = Now.Nodes.Where(node => node.IsUp).ToList();
+        var leaders = up.Where(node => node.Standing == "leads").Select(node => node.Node).ToList();
+        yield return Say(leaders.Count switch
+        {
+            0 => "no node leads.",
+            1 => $"{leaders[0]} leads.",
+            _ => $"{List(leaders)} each believe that they lead, because the news of the last election has not reached all of them.",
+        });
+        foreach (var node in up.OrderByDescending(node => node.Applied))
+        {
+            var applied = node.Applied == 0 ? "nothing" : Slots(1, (int)node.Applied);
+            yield return Say(node.Node, "has", "have", $" applied {applied}.");
+        }
+    }
+
     /// <summary>Says what the node has just proposed. Null: nothing.</summary>
     protected string? Proposed(Turn turn)
     {

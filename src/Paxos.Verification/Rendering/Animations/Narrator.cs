@@ -37,22 +37,40 @@ internal abstract class Narrator
         var statements = moment.Turns.SelectMany(turn => Tell(turn).ToList()).Concat(TellLost(moment)).Concat(TellMore().ToList()).ToList();
         if (statements.Count == 0)
             statements.AddRange(TellQuiet(moment));
-        return
-        [
-            .. statements
-                .GroupBy(each => (IsAboutNodes: each.Who != default, each.Does, each.Do, each.What), each => each.Who)
-                .Select(same => same.Key.IsAboutNodes
-                    ? $"{List(same.Distinct())} {(same.Distinct().Count() == 1 ? same.Key.Does : same.Key.Do)}{same.Key.What}"
-                    : same.Key.What),
-        ];
+        return [.. Sentences(statements)];
     }
 
-    // Answers that do not complete a majority, or come too late.
-    private static IEnumerable<Statement> TellQuiet(Moment moment) => moment.Turns.Select(turn => turn.Cause).OfType<Cause.Received>()
-        .GroupBy(received => received.Place.Node)
-        .Select(node => node.Any(received => received.Changed)
-            ? Say(node.Key, "counts", "count", " the answers, and needs more.")
-            : Say(node.Key, "needs", "need", " no further answers."));
+    /// <summary>Says how things stand after the last moment that was told.</summary>
+    public string TellResult()
+    {
+        var down = Now.Nodes.Where(node => !node.IsUp).Select(node => Say(node.Node, "is", "are", " down."));
+        return $"The result: {string.Join(' ', Sentences(Result().Concat(down)))}";
+    }
+
+    private static IEnumerable<string> Sentences(IEnumerable<Statement> statements) => statements
+        .GroupBy(each => (IsAboutNodes: each.Who != default, each.Does, each.Do, each.What), each => each.Who)
+        .Select(same => same.Key.IsAboutNodes
+            ? $"{List(same.Distinct())} {(same.Distinct().Count() == 1 ? same.Key.Does : same.Key.Do)}{same.Key.What}"
+            : same.Key.What);
+
+    // Messages without a visible effect. Only a candidate is known to wait for more: a leader may have had its majority before.
+    private static IEnumerable<Statement> TellQuiet(Moment moment)
+    {
+        foreach (var all in moment.Turns.Select(turn => turn.Cause).OfType<Cause.Received>().GroupBy(each => each.Place.Node))
+        {
+            var messages = string.Join(" and ", all
+                .GroupBy(each => Name(each.Packet), each => each.Packet.From)
+                .Select(senders => $"the {senders.Key} from {List(senders.Distinct())}"));
+            var isCandidate = moment.Nodes.Any(node => node.Node == all.Key && node.Standing == "wants to lead");
+            yield return !all.Any(each => each.Changed) ? Say(all.Key, "learns", "learn", $" nothing new from {messages}.")
+                : isCandidate ? Say(all.Key, "notes", "note", $" {messages}, but cannot lead yet.")
+                : Say(all.Key, "notes", "note", $" {messages}.");
+        }
+    }
+
+    /// <summary>Tells what the nodes have achieved so far.</summary>
+    protected virtual IEnumerable<Statement> Result() =>
+        [Say(Now.Decision is { } decision ? $"{Short(decision.Value)} is chosen." : "no value is chosen.")];
 
     /// <summary>Tells what a node has done with a message.</summary>
     protected abstract IEnumerable<Statement> Tell(Cause.Received received, Turn turn);
