@@ -1,12 +1,13 @@
 /** @import { App } from '../app.js' */
 /** @import { Lesson } from './learn/lessons.js' */
 /** @import { Animation, Message, Picture, Place } from './learn/run.js' */
+import { ApiError } from '../app.js';
 import { h } from '../dom.js';
 import { actionsOnConnection, actionsOnMessage, actionsOnNode, valueForm } from './learn/actions.js';
 import { drawChart } from './learn/chart.js';
 import { byTopic, playgrounds } from './learn/lessons.js';
 import { Player } from './learn/player.js';
-import { introductionOf, parsePlace, Run, textUntil, withoutIdleEnd, writePlace } from './learn/run.js';
+import { introductionOf, parsePlace, Run, textUntil, together, withoutIdleEnd, writePlace } from './learn/run.js';
 import { Stage } from './learn/stage.js';
 import { buttonIcon, sentence, valueChip } from './learn/words.js';
 
@@ -48,6 +49,9 @@ class Learn {
   /** @type {{ message?: Message, node?: Picture }} */
   #selected = {};
 
+  /** Counts the requests for another run, so that a slow answer does not replace a later one. */
+  #request = 0;
+
   #problem = h('p', { class: 'problem', role: 'alert' });
   #title = h('h1');
   #lessons = h('select', { onchange: () => this.#open({ name: this.#lessons.value }) });
@@ -58,7 +62,7 @@ class Learn {
   #first = h('button', { title: 'To the beginning (Home)', 'aria-label': 'To the beginning', onclick: () => this.#player?.seek(0) }, buttonIcon('first'));
   #back = h('button', { title: 'One step back (left arrow)', 'aria-label': 'One step back', onclick: () => this.#player?.seek(this.#player.at - 1) }, buttonIcon('back'));
   #toggle = h('button', { class: 'primary', title: 'Space', onclick: () => this.#playOrPause() });
-  #next = h('button', { title: 'One step forward (right arrow)', 'aria-label': 'One step forward', onclick: () => this.#player?.forward() }, buttonIcon('next'));
+  #next = h('button', { title: 'One step forward (right arrow)', 'aria-label': 'One step forward', onclick: () => this.#forward() }, buttonIcon('next'));
   #position = h('input', { type: 'range', min: 0, 'aria-label': 'Position', oninput: () => this.#player?.seek(this.#position.valueAsNumber) });
   #speed = h('select', { 'aria-label': 'Speed', onchange: () => this.#player && (this.#player.speed = Number(this.#speed.value)) },
     ...[[.5, 'slow'], [1, 'normal'], [2, 'fast'], [4, 'very fast']].map(([speed, name]) => h('option', { value: speed, selected: speed === 1 }, name)));
@@ -109,11 +113,26 @@ class Learn {
     this.#player?.end();
   }
 
+  /** If the address is damaged, as much of it is shown as can be played. */
   async #followHash() {
-    if (!location.hash.startsWith('#learn'))
+    if (!location.hash.startsWith('#learn') || this.#lessons.length === 0)
       return;
-    const place = parsePlace(location.hash);
-    await this.#open({ ...place, name: place.name || this.#lessons.options[0].value });
+    const first = this.#lessons.options[0].value;
+    const { isDamaged, ...place } = parsePlace(location.hash);
+    const name = place.name || first;
+    const own = place.own.slice(0, -1);
+    const attempts = [{ ...place, name }, ...own.length > 0 ? [{ ...place, own }] : [], { ...place, own: [] }, { name }, { name: first }];
+    for (const attempt of attempts) {
+      try {
+        await this.#enter(attempt);
+        if (isDamaged || attempt !== attempts[0])
+          this.#fail('This link is incomplete or damaged. You see only the part of it that can be played.');
+        return;
+      } catch (error) {
+        if (!(error instanceof ApiError && [400, 404].includes(error.status)))
+          return this.#fail(error);
+      }
+    }
   }
 
   #openNext() {
@@ -122,55 +141,67 @@ class Learn {
   }
 
   /** @param {Partial<Place>} place */
-  async #open({ name = '', mode = '', at = 0, own = [] }) {
-    const lesson = this.#items.find((item) => item.name === name);
-    const playground = playgrounds.find((item) => item === lesson);
-    try {
-      this.#place = { name, mode: mode || (playground?.protocols[0] ?? ''), at, own };
-      let runs = playground ? await this.#play(playground.text) : await this.#load();
-      let [moment, text] = [at, textUntil(runs, runs.map((run) => Math.min(at, run.last)))];
-      this.#branch = playground || own.length > 0 ? text : undefined;
-      if (own.length > 0) {
-        runs = await this.#play([text, ...own].join('\n'));
-        moment = Infinity;
-      }
-      this.#title.textContent = playground?.title ?? runs[0].animation.title;
-      this.#lessons.value = name;
-      this.#start.hidden = this.#lessons.selectedOptions[0]?.parentElement === this.#lessons.firstElementChild;
-      this.#protocol.value = this.#place.mode || (lesson?.protocol ?? '');
-      this.#protocolLabel.hidden = (lesson?.protocols.length ?? 0) < 2;
-      this.#show(runs, () => moment);
-    } catch (error) {
+  #open(place) {
+    this.#enter(place).catch((error) => {
+      this.#showChoice();
       this.#fail(error);
-    }
+    });
   }
 
-  /** Returns the query of each run that is visible. */
-  get #queries() {
-    const { mode } = this.#place;
-    return mode === 'both' ? ['?protocol=paxos', '?protocol=raft'] : mode === 'what-if' ? ['?what-if=true'] : mode ? [`?protocol=${mode}`] : [''];
+  /**
+   * Shows another run. If that fails, the current one stays.
+   * @param {Partial<Place>} wanted
+   */
+  async #enter({ name = '', mode = '', at = 0, own = [], shown = Infinity }) {
+    const request = ++this.#request;
+    const playground = playgrounds.find((item) => item.name === name);
+    const place = { name, mode: mode || (playground?.protocols[0] ?? ''), at, own };
+    const lesson = playground ? await this.#play(playground.text, place) : await this.#load(place);
+    const moments = together(lesson);
+    const branch = textUntil(lesson, moments[Math.min(at, moments.length - 1)]);
+    const runs = own.length > 0 ? await this.#play([branch, ...own].join('\n'), place) : lesson;
+    if (request !== this.#request)
+      return;
+    [this.#place, this.#branch] = [place, playground || own.length > 0 ? branch : undefined];
+    this.#title.textContent = playground?.title ?? lesson[0].animation.title;
+    this.#showChoice();
+    this.#show(runs, () => own.length > 0 ? shown : at);
   }
 
-  #load() {
-    return this.#get((query) => `/v1/scenarios/${encodeURIComponent(this.#place.name)}${query}`);
+  #showChoice() {
+    const { name, mode } = this.#place;
+    const lesson = this.#items.find((item) => item.name === name);
+    this.#lessons.value = name;
+    this.#start.hidden = this.#lessons.selectedOptions[0]?.parentElement === this.#lessons.firstElementChild;
+    this.#protocol.value = mode || (lesson?.protocol ?? '');
+    this.#protocolLabel.hidden = (lesson?.protocols.length ?? 0) < 2;
+  }
+
+  /** @param {Place} place */
+  #load({ name, mode }) {
+    return this.#get(mode, `/v1/scenarios/${encodeURIComponent(name)}`);
   }
 
   /**
    * Lets the server play a scenario.
    * @param {string} text
    */
-  #play(text) {
+  #play(text, { mode } = this.#place) {
     // The key says that the request may be repeated at another node. It changes nothing.
-    return this.#get((query) => `/v1/scenarios${query}`, { method: 'POST', body: text, headers: { 'Idempotency-Key': 'play' } });
+    return this.#get(mode, '/v1/scenarios', { method: 'POST', body: text, headers: { 'Idempotency-Key': 'play' } });
   }
 
   /**
-   * @param {(query: string) => string} path
+   * Returns each run that is visible in this mode.
+   * @param {string} mode
+   * @param {string} path
    * @param {RequestInit} [options]
    */
-  #get(path, options) {
-    return Promise.all(this.#queries.map(async (query) => {
-      const response = await this.app.api(path(query), { ...options, signal: this.#ended.signal });
+  #get(mode, path, options) {
+    const protocols = mode === 'both' ? ['paxos', 'raft'] : [mode];
+    const queries = mode === 'what-if' ? ['?what-if=true'] : protocols.map((name) => name && `?protocol=${encodeURIComponent(name)}`);
+    return Promise.all(queries.map(async (query) => {
+      const response = await this.app.api(path + query, { ...options, signal: this.#ended.signal });
       return new Run(withoutIdleEnd(/** @type {Animation} */ (await response.json())));
     }));
   }
@@ -221,10 +252,12 @@ class Learn {
       h('div', { class: 'scroll' }, drawChart(run, frames[i], width, (frame) => player.seek(player.momentOf(i, frame)))))));
     this.#chart.querySelectorAll('.scroll').forEach((part) => part.scrollTop = part.scrollHeight);
     this.#showPart();
-    const text = textUntil(runs, frames);
-    this.#file.textContent = text;
-    const own = this.#branch !== undefined && text.startsWith(`${this.#branch}\n`) ? text.slice(this.#branch.length + 1).split('\n') : [];
-    history.replaceState(null, '', writePlace(own.length > 0 ? { ...this.#place, own } : { ...this.#place, at: player.at, own }));
+    this.#file.textContent = textUntil(runs, frames);
+    // The address has the whole run, wherever the player is.
+    const whole = textUntil(runs, runs.map((run) => run.last));
+    const own = this.#branch !== undefined && whole.startsWith(`${this.#branch}\n`) ? whole.slice(this.#branch.length + 1).split('\n') : [];
+    const place = own.length > 0 ? { ...this.#place, own, shown: player.at } : { ...this.#place, own, at: player.at };
+    history.replaceState(null, '', writePlace(place));
   }
 
   /**
@@ -262,7 +295,8 @@ class Learn {
     this.#selected = what;
     player.stages.forEach((stage) => stage.select(what.node?.id ?? String(what.message?.id ?? '')));
     this.#showPart();
-    this.#part.querySelector('button')?.focus({ preventScroll: true });
+    if (what.node || what.message)
+      this.#part.querySelector('button')?.focus({ preventScroll: true });
   }
 
   /** Shows what the visitor can do with the selected node or message. */
@@ -275,13 +309,16 @@ class Learn {
     const actions = message && runs.length > 1 ? actionsOnConnection(message)
       : message ? actionsOnMessage(message, runs[0].frames[frames[0]].delayed.includes(message.id))
       : node ? actionsOnNode(node, animation) : [];
+    const typed = this.#part.querySelector('input')?.value;
     this.#part.hidden = this.#place.mode === 'what-if';
+    this.#part.classList.toggle('active', actions.length > 0);
     this.#part.replaceChildren(
       h('h2', {}, message ? `${message.text}, from ${message.from} to ${message.to}` : node ? `Node ${node.id}` : 'Take part'),
       actions.length === 0 ? h('p', {}, 'Click a node or a message, and disturb it. The real protocol answers.') : '',
       h('div', { class: 'actions' },
-        node?.isUp && valueForm(node, animation, (line) => this.#act(line)),
+        node?.isUp && valueForm(node, animation, (line) => this.#act(line), typed),
         ...actions.map((action) => h('button', { onclick: () => this.#act(action.line) }, action.text)),
+        actions.length > 0 && h('button', { onclick: () => this.#select({}) }, 'Close'),
         this.#branch !== undefined && this.#place.own.length > 0
           && h('button', { onclick: () => this.#open({ ...this.#place, own: [] }) }, 'Back to the lesson')));
   }
@@ -293,8 +330,11 @@ class Learn {
   async #act(line) {
     const { runs, frames, at } = /** @type {Player} */ (this.#player);
     const before = textUntil(runs, frames);
+    const request = ++this.#request;
     try {
       const changed = await this.#play(`${before}\n${line}${ahead}`);
+      if (request !== this.#request)
+        return;
       if (this.#branch === undefined || !before.startsWith(this.#branch))
         [this.#branch, this.#place] = [before, { ...this.#place, at, own: [line] }];
       this.#show(changed, (player) => player.momentAfter(before));
@@ -310,6 +350,7 @@ class Learn {
     if (this.#branch === undefined)
       return false;
     const longer = await this.#play(textUntil(player.runs, player.frames) + ahead);
+    this.#problem.textContent = '';
     if (longer.every((run, i) => run.last <= player.runs[i].last))
       return false;
     player.extend(longer);
@@ -320,10 +361,12 @@ class Learn {
     const player = this.#player;
     if (player?.isPlaying)
       player.pause();
-    else if (player?.at === player?.last && this.#branch === undefined)
-      player?.seek(0);
     else
-      player?.play();
+      player?.play(true).catch((error) => this.#fail(error));
+  }
+
+  #forward() {
+    this.#player?.forward().catch((error) => this.#fail(error));
   }
 
   /** @param {KeyboardEvent} event */
@@ -332,7 +375,12 @@ class Learn {
     if (event.ctrlKey || event.altKey || event.metaKey || target.matches('input, select, textarea') || event.key === ' ' && target.matches('button, a, summary'))
       return;
     const player = this.#player;
-    const command = { ' ': () => this.#playOrPause(), ArrowRight: () => player?.forward(), ArrowLeft: () => player?.seek(player.at - 1), Home: () => player?.seek(0) }[event.key];
+    const command = {
+      ' ': () => this.#playOrPause(),
+      ArrowRight: () => this.#forward(),
+      ArrowLeft: () => player?.seek(player.at - 1),
+      Home: () => player?.seek(0),
+    }[event.key];
     if (!command)
       return;
     event.preventDefault();
@@ -341,7 +389,9 @@ class Learn {
 
   /** @param {unknown} error */
   #fail(error) {
-    if (!this.#ended.signal.aborted)
-      this.#problem.textContent = error instanceof Error ? error.message : String(error);
+    if (this.#ended.signal.aborted)
+      return;
+    this.#problem.textContent = error instanceof Error ? error.message : String(error);
+    this.#problem.scrollIntoView({ block: 'nearest' });
   }
 }

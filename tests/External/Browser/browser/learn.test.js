@@ -129,3 +129,94 @@ test('On a phone, all three nodes are in sight, and no ballot is clipped', async
     assert.deepEqual(hidden, [], place);
   }
 });
+
+test('A lesson ends with its result, and Play at the end plays it again', async () => {
+  const { page, errors } = await open('#learn/41-raft-a-leader-is-elected/999');
+  await page.locator('.story').getByText('The result: S2 leads.').waitFor();
+  await page.getByRole('button', { name: 'Play' }).click();
+  await page.locator('.story').getByText('S2 has heard from no leader').waitFor();
+  await page.getByRole('button', { name: 'Pause' }).click();
+  assert.deepEqual(errors, []);
+});
+
+test('The actions on a message or a card come into view, and no message covers another one or a name', async () => {
+  for (const viewport of [{ width: 390, height: 740 }, { width: 1280, height: 800 }]) {
+    const { page } = await browser.open(`${url}/#learn/41-raft-a-leader-is-elected/10`, { viewport, reducedMotion: 'reduce' });
+    await page.locator('.message').first().waitFor();
+    const covered = await page.evaluate(() => [...document.querySelectorAll('.message, .node .name')].flatMap((one, i, all) =>
+      all.slice(i + 1).filter((other) => {
+        const [a, b] = [one.getBoundingClientRect(), other.getBoundingClientRect()];
+        return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+      }).map((other) => `${one.textContent} and ${other.textContent}`)));
+    assert.deepEqual(covered, []);
+
+    const isInView = (/** @type {string} */ name) => page.getByRole('button', { name }).evaluate((button) => {
+      const { x, y, width, height } = button.getBoundingClientRect();
+      return document.elementFromPoint(x + width / 2, y + height / 2) === button;
+    });
+    await page.locator('.message').first().click();
+    assert.ok(await isInView('Lose it'));
+    await page.getByRole('button', { name: 'Close' }).click();
+    await page.getByRole('region', { name: 'Node S1' }).locator('.disk li').first().click();
+    assert.ok(await isInView('Crash it'));
+    await page.close();
+  }
+});
+
+test('On a phone, a card shows only whole entries', async () => {
+  const { page } = await browser.open(`${url}/#learn/43`, { viewport: { width: 390, height: 740 } });
+  await page.getByRole('region', { name: 'Node S1' }).waitFor();
+  await moveToTheEnd(page);
+  const entries = await page.locator('.log li').evaluateAll((all) => all.map((entry) => entry.scrollWidth <= entry.clientWidth
+    && entry.getBoundingClientRect().right <= (entry.closest('.node')?.getBoundingClientRect().right ?? 0)));
+  assert.deepEqual([...new Set(entries)], [true]);
+});
+
+test('A shared address keeps the whole run after a rewind, and a truncated one plays what is left', async () => {
+  const { page, errors } = await open('#learn/01-all-goes-well/1');
+  await page.getByRole('button', { name: /^Prepare.* from a to c/ }).click();
+  await page.getByRole('button', { name: 'Lose it' }).click();
+  await page.locator('.story').getByText('The Prepare from a to c is lost.').waitFor();
+  await page.getByRole('button', { name: 'To the beginning' }).click();
+
+  const { page: other } = await open(new URL(page.url()).hash);
+  await other.getByRole('button', { name: 'Back to the lesson' }).waitFor();
+  assert.equal(await other.getByLabel('Position').inputValue(), '0');
+  await other.getByLabel('Position').fill('2');
+  await other.locator('.story').getByText('The Prepare from a to c is lost.').waitFor();
+  assert.deepEqual(errors, []);
+
+  const { hash } = new URL(other.url());
+  for (const end of ['/crash%2', '/cra']) {
+    const { page: cut } = await open(hash + end);
+    await cut.getByText('This link is incomplete or damaged.').waitFor();
+    await cut.locator('.story').getByText('The Prepare from a to c is lost.').waitFor();
+  }
+});
+
+test('A run of a visitor refuses a value that would be cut, and stops if no node answers', async () => {
+  const { page, errors } = await open('#learn/free-decision');
+  await page.getByRole('region', { name: 'Node a' }).click();
+  const value = page.getByLabel('Value', { exact: true });
+  await value.fill('x #y');
+  await value.press('Enter');
+  assert.match(await value.evaluate((input) => /** @type {HTMLInputElement} */ (input).validationMessage), /begins a comment/);
+
+  await page.route('**/v1/scenarios', (route) => route.abort());
+  await page.getByRole('button', { name: 'Play' }).click();
+  await page.getByRole('alert').getByText('No node answers').waitFor();
+  await page.getByRole('button', { name: 'Play' }).waitFor();
+  assert.equal(await value.inputValue(), 'x #y');
+  assert.deepEqual(errors.filter((error) => !error.includes('ERR_FAILED')), []);
+});
+
+test('The skip link stays in its view', async () => {
+  for (const view of ['data', 'operate', 'learn']) {
+    const { page } = await open(`#${view}`);
+    await page.locator(`.view.${view}`).waitFor();
+    await page.getByRole('link', { name: 'Skip to the content' }).press('Enter');
+    assert.equal(await page.evaluate(() => document.activeElement?.id), 'main');
+    assert.ok(new URL(page.url()).hash.startsWith(`#${view}`), page.url());
+    await page.close();
+  }
+});

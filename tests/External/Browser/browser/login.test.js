@@ -1,3 +1,4 @@
+/** @import { Page } from 'playwright-core' */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,6 +18,8 @@ let browser;
 /** @type {string} */
 let url;
 
+const tokens = { shop: '', bank: '' };
+
 before(async () => {
   await paxos('certificates', directory, 'a=127.0.0.1', 'admin');
   const port = await freePorts(1);
@@ -28,6 +31,12 @@ before(async () => {
     ], 'ready: serves'),
     startBrowser(),
   ]);
+  [tokens.shop, tokens.bank] = await Promise.all([
+    asAdmin('users', 'add', 'shop', '--write', 'shop/'),
+    asAdmin('users', 'add', 'bank', '--read', 'bank'),
+    asAdmin('set', 'shop/tea', 'hot'),
+    asAdmin('set', 'bank/vault', 'gold'),
+  ]);
 });
 
 after(async () => {
@@ -36,28 +45,121 @@ after(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-test('A cluster with users shows a login, and then what the user may see', async () => {
-  const access = ['--endpoints', url, '--authority', file('authority.pem'), '--certificate', file('admin.pem')];
-  const token = (await paxos('users', 'add', 'shop', '--write', 'shop/', ...access)).trim();
-  await paxos('set', 'shop/tea', 'hot', ...access);
-  await paxos('set', 'secret', 'hidden', ...access);
+/** @param {...string} args */
+const asAdmin = async (...args) =>
+  (await paxos(...args, '--endpoints', url, '--authority', file('authority.pem'), '--certificate', file('admin.pem'))).trim();
 
-  const { page } = await browser.open(`${url}/#data`, { ignoreHTTPSErrors: true });
-  await page.getByLabel('Token').fill('wrong');
-  await page.getByRole('button', { name: 'Log in' }).click();
-  await page.locator('dialog .problem').waitFor();
+/** @param {import('playwright-core').BrowserContextOptions} [options] */
+const open = (options) => browser.open(`${url}/#data`, { ignoreHTTPSErrors: true, ...options });
+
+/**
+ * @param {Page} page
+ * @param {string} token
+ */
+async function signIn(page, token) {
   await page.getByLabel('Token').fill(token);
-  await page.getByRole('button', { name: 'Log in' }).click();
+  await page.getByRole('button', { name: 'Sign in' }).click();
+}
 
-  await page.getByText("no permission 'read' for all keys").waitFor();
-  await page.getByLabel('Keys that begin with').fill('shop/');
+/**
+ * Answers the next question of the page, and returns its text.
+ * @param {Page} page
+ * @param {'accept' | 'dismiss'} how
+ * @param {() => Promise<unknown>} cause
+ */
+async function answer(page, how, cause) {
+  const asked = page.waitForEvent('dialog').then(async (dialog) => {
+    await dialog[how]();
+    return dialog.message();
+  });
+  await cause();
+  return asked;
+}
+
+/** @param {Page} page */
+async function typeDraft(page) {
+  await page.getByRole('button', { name: 'shop/tea', exact: true }).click();
+  await page.waitForFunction(() => [...document.querySelectorAll('textarea')].some((box) => box.value === 'hot'));
+  await page.getByLabel('Value', { exact: true }).fill('unsaved');
+}
+
+test('A token that cannot be sent is a wrong token, also if it is already stored', async () => {
+  const { page } = await open();
+  const refusal = page.getByText('The token is wrong');
+  for (const token of ['wrong', `“${tokens.shop}”`, `${tokens.shop}\u200b`]) {
+    const refused = page.waitForResponse((response) => response.status() === 401 && 'authorization' in response.request().headers());
+    await signIn(page, token);
+    await refused;
+    await refusal.waitFor();
+  }
+  assert.equal(await page.evaluate(() => sessionStorage.getItem('token')), null);
+
+  await page.evaluate(() => sessionStorage.setItem('token', '“shop”'));
+  await page.reload();
+  await refusal.waitFor();
+  await page.keyboard.press('Escape');
+  await signIn(page, ` ${tokens.shop} `);
+  await page.getByText('Signed in as shop').waitFor();
+  await page.close();
+});
+
+test('A user sees their name and prefixes, and leaves nothing behind after signing out', async () => {
+  const { page } = await open();
+  await signIn(page, tokens.shop);
+  await page.getByText('Signed in as shop. May read shop/…').waitFor();
   await page.getByRole('cell', { name: 'hot' }).waitFor();
   await page.getByRole('link', { name: 'Cluster' }).click();
-  await page.getByRole('heading', { name: 'Node a is the leader' }).waitFor();
   await page.getByText('You need the permission to read everything.').waitFor();
 
   // The tab keeps the token, but no address contains it.
   await page.reload();
-  await page.getByRole('heading', { name: 'Node a is the leader' }).waitFor();
-  assert.ok(!page.url().includes(token));
+  await page.getByRole('link', { name: 'Data' }).click();
+  await typeDraft(page);
+  assert.ok(!page.url().includes(tokens.shop));
+
+  const signOut = () => page.getByRole('button', { name: 'Sign out' }).click();
+  assert.match(await answer(page, 'dismiss', signOut), /Leave anyway/);
+  assert.equal(await page.getByLabel('Value', { exact: true }).inputValue(), 'unsaved');
+  await answer(page, 'accept', signOut);
+  await page.getByLabel('Token').waitFor();
+  assert.equal(await page.evaluate(() => sessionStorage.getItem('token')), null);
+  await signIn(page, tokens.bank);
+  await page.getByRole('cell', { name: 'gold' }).waitFor();
+  assert.doesNotMatch(await page.content() + page.url(), /shop|unsaved/);
+  await page.close();
+});
+
+test('The page of a removed user is hidden, and its waiting write is not sent for the next user', async () => {
+  const token = await asAdmin('users', 'add', 'guest', '--write', 'shop/');
+  const { page } = await open();
+  await signIn(page, token);
+  await typeDraft(page);
+  await page.route('**/v1/registers/**', async (route) => {
+    await asAdmin('users', 'remove', 'guest');
+    await route.continue();
+  }, { times: 1 });
+  const refused = page.waitForResponse((response) => response.request().method() === 'PUT' && response.status() === 401);
+  await page.getByRole('button', { name: 'Save', exact: true }).click();
+  await refused;
+  await page.getByText('The token is wrong, or its user was removed.', { exact: true }).waitFor();
+  assert.doesNotMatch(await page.locator('body').innerText(), /guest|shop/);
+
+  await answer(page, 'dismiss', () => signIn(page, tokens.shop));
+  await page.getByText('Sign in as guest to keep the unsaved text.').waitFor();
+  await answer(page, 'accept', () => signIn(page, tokens.shop));
+  await page.getByText('Signed in as shop').waitFor();
+  await page.getByRole('cell', { name: 'hot' }).waitFor();
+  await page.close();
+});
+
+test('A client certificate signs in without a token, also if a wrong one is stored', async () => {
+  const { page } = await open({ clientCertificates: [{ origin: url, certPath: file('admin.pem'), keyPath: file('admin.pem') }] });
+  const account = page.getByText('Signed in as admin by the browser’s certificate. Administers all keys');
+  await account.waitFor();
+  await page.evaluate(() => sessionStorage.setItem('token', 'wrong'));
+  await page.reload();
+  await account.waitFor();
+  await page.getByRole('cell', { name: 'gold' }).waitFor();
+  assert.equal(await page.getByRole('button', { name: 'Sign out' }).count(), 0);
+  await page.close();
 });

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import test from 'node:test';
-import { edge, layOut, onTheWay } from '../../../../src/Paxos.Node/WebUi/views/learn/geometry.js';
+import { problemOfValue } from '../../../../src/Paxos.Node/WebUi/views/learn/actions.js';
+import { edge, layOut, onTheWay, overlap, spread } from '../../../../src/Paxos.Node/WebUi/views/learn/geometry.js';
 import { byTopic, playgrounds } from '../../../../src/Paxos.Node/WebUi/views/learn/lessons.js';
 import { introductionOf, parsePlace, Run, textUntil, together, withoutIdleEnd, writePlace } from '../../../../src/Paxos.Node/WebUi/views/learn/run.js';
 
@@ -67,16 +68,32 @@ test('The list has every lesson once, and begins with the first one', () => {
 });
 
 test('The lines of an introduction become paragraphs that end with a sentence', () => {
-  const introduction = ['One. Two goes', 'on here.', 'Three.', 'Source: a paper.'];
+  const introduction = ['One. Two goes', 'on here.', 'Three.'];
   assert.deepEqual(introductionOf({ ...animationOf([]), introduction }), ['One. Two goes on here.', 'Three.']);
   assert.deepEqual(introductionOf(animationOf([])), []);
 });
 
 test('An address leads back to the same moment of the same run', () => {
   const place = { name: '17-the-second-proposer', mode: '', at: 6, own: ['drop Promise(1.b, accepted 1.a blue) c->b', 'decide a x/y~z'] };
-  assert.deepEqual(parsePlace(writePlace(place)), place);
-  assert.deepEqual(parsePlace('#learn'), { name: '', mode: '', at: 0, own: [] });
-  assert.deepEqual(parsePlace('#learn/25~both/x'), { name: '25', mode: 'both', at: 0, own: [] });
+  for (const shown of [undefined, 0, 9])
+    assert.deepEqual(parsePlace(writePlace({ ...place, shown })), { ...place, shown, isDamaged: false });
+  const plain = { at: 0, own: [], shown: undefined, isDamaged: false };
+  assert.deepEqual(parsePlace('#learn'), { name: '', mode: '', ...plain });
+  assert.deepEqual(parsePlace('#learn/25~both/x'), { name: '25', mode: 'both', ...plain });
+});
+
+test('A damaged address keeps the parts before the damage', () => {
+  for (const end of ['drop%2', 'drop%', '%E2%80', '%zz/wait']) {
+    const { own, isDamaged } = parsePlace(`#learn/01/2/crash%20a/${end}`);
+    assert.deepEqual({ own, isDamaged }, { own: ['crash a'], isDamaged: true }, end);
+  }
+});
+
+test('A value is refused if a scenario would change it', () => {
+  for (const value of ['x #y', '#y', 'x\t#', '', '  '])
+    assert.notEqual(problemOfValue(value), '', value);
+  for (const value of ['x#y', 'C#', 'two words', 'color=red'])
+    assert.equal(problemOfValue(value), '', value);
 });
 
 for (const width of [330, 800]) {
@@ -93,10 +110,23 @@ for (const width of [330, 800]) {
   }
 }
 
-test('A message leaves at the edge of its sender, and two on the same way do not hide each other', () => {
+test('A message leaves at the edge of its sender', () => {
   const layout = layOut(800, 3, 130);
   const from = edge(layout, 2, 1);
   assert.equal(Math.round(from.x - layout.centers[2].x), layout.card.width / 2);
-  const [one, other] = [onTheWay(layout, 2, 1, .4, 0), onTheWay(layout, 2, 1, .4, 1)];
-  assert.ok(Math.hypot(one.x - other.x, one.y - other.y) > 15);
 });
+
+for (const width of [330, 800]) {
+  for (const count of [3, 5]) {
+    test(`Messages between all of ${count} nodes on ${width} pixels cover neither each other nor a name`, () => {
+      const layout = layOut(width, count, 124);
+      const ways = layout.centers.flatMap((_, from) => layout.centers.map((_, to) => onTheWay(layout, from, to, .42)));
+      const boxes = spread(layout, ways.map((point) => ({ ...point, width: 70, height: 20 })));
+      const names = layout.centers.map(({ x, y }) => ({ x, y: y - 50, width: layout.card.width, height: 24 }));
+      boxes.forEach((box, i) => {
+        assert.ok([...names, ...boxes.slice(i + 1)].every((other) => overlap(box, other) === 0), JSON.stringify(box));
+        assert.ok(box.x >= 35 && box.x <= width - 35 && box.y >= 10 && box.y <= layout.height - 10, JSON.stringify(box));
+      });
+    });
+  }
+}

@@ -53,19 +53,38 @@ export function actionsOnNode(node, animation) {
 }
 
 /**
+ * Returns why a line of a scenario cannot carry this value unchanged, or an empty text.
+ * @param {string} value
+ */
+export function problemOfValue(value) {
+  if (value.trim() === '')
+    return 'Enter a value.';
+  return /(^|\s)#/.test(value) ? 'No word may begin with #, because that begins a comment in a scenario.' : '';
+}
+
+/**
  * A form that asks a node for a value.
  * @param {Picture} node
  * @param {Animation} animation
  * @param {(line: string) => void} act
+ * @param {string} [typed] What the visitor has typed so far.
  */
-export function valueForm(node, animation, act) {
+export function valueForm(node, animation, act, typed) {
   const isLog = animation.protocol !== undefined;
-  const value = h('input', { value: isLog ? 'color=red' : 'red', size: 10, maxlength: 60, required: true, 'aria-label': isLog ? 'Command' : 'Value' });
+  const value = h('input', {
+    value: typed ?? (isLog ? 'color=red' : 'red'),
+    size: 10,
+    maxlength: 60,
+    'aria-label': isLog ? 'Command' : 'Value',
+    oninput: () => value.setCustomValidity(''),
+  });
   return h('form', {
     class: 'propose',
     onsubmit: (/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
-      act(`${isLog ? 'submit' : 'decide'} ${node.id} ${value.value.trim()}`);
+      value.setCustomValidity(problemOfValue(value.value));
+      if (value.reportValidity())
+        act(`${isLog ? 'submit' : 'decide'} ${node.id} ${value.value.trim()}`);
     },
   }, value, h('button', {}, isLog ? 'Send this command' : 'Propose this value'));
 }

@@ -1,5 +1,6 @@
 /**
  * @typedef {{ x: number, y: number }} Point
+ * @typedef {Point & { width: number, height: number }} Box The point is its center.
  * @typedef {{ width: number, height: number, card: { width: number, height: number }, centers: Point[] }} Layout
  */
 
@@ -60,14 +61,13 @@ export function edge(layout, from, to) {
  * @param {number} from
  * @param {number} to
  * @param {number} part 0: at the sender. 1: at the receiver.
- * @param {number} [turn] The number of other messages that wait on the same way.
  * @returns {Point}
  */
-export function onTheWay(layout, from, to, part, turn = 0) {
+export function onTheWay(layout, from, to, part) {
   // A message of a node to itself waits above its card.
   if (from === to) {
     const center = layout.centers[from];
-    return { x: center.x + turn % 3 * 20, y: center.y - layout.card.height / 2 * (part > 0 && part < 1 ? 1 : .4) };
+    return { x: center.x, y: center.y - layout.card.height / 2 * (part > 0 && part < 1 ? 1 : .4) };
   }
   const [a, b] = [edge(layout, from, to), edge(layout, to, from)];
   const [dx, dy] = [b.x - a.x, b.y - a.y];
@@ -75,8 +75,55 @@ export function onTheWay(layout, from, to, part, turn = 0) {
   // On a phone, no message fits between two cards in one row. It moves along their lower edge, where it hides no ballot.
   if (Math.abs(dy) < 1 && length < minGap) {
     const [start, end] = [layout.centers[from], layout.centers[to]];
-    return { x: start.x + (end.x - start.x) * (part * .6 - turn % 3 * .15), y: start.y + layout.card.height / 2 - 3 };
+    return { x: start.x + (end.x - start.x) * part * .6, y: start.y + layout.card.height / 2 - 3 };
   }
-  const aside = 11 + turn * 21;
+  const aside = 11;
   return { x: a.x + dx * part - dy / length * aside, y: a.y + dy * part + dx / length * aside };
+}
+
+/** The height of the strip of a card that has the node's name. */
+const nameHeight = 28;
+
+/** A message moves this many pixels further to avoid lying wholly on a card. */
+const detour = 90;
+
+/** The distance between the places that are tried. */
+const grid = 6;
+
+/**
+ * Returns the area that two boxes share.
+ * @param {Box} a
+ * @param {Box} b
+ */
+export function overlap(a, b) {
+  const along = (/** @type {number} */ distance, /** @type {number} */ one, /** @type {number} */ other) =>
+    Math.max(0, Math.min((one + other) / 2 - Math.abs(distance), one, other));
+  return along(a.x - b.x, a.width, b.width) * along(a.y - b.y, a.height, b.height);
+}
+
+/**
+ * Moves each message to the nearest place on the stage at which it covers no name and no earlier message. If the stage is full, it stays.
+ * @param {Layout} layout
+ * @param {Box[]} messages
+ * @returns {Box[]}
+ */
+export function spread(layout, messages) {
+  const cards = layout.centers.map((center) => ({ ...center, ...layout.card }));
+  const taken = cards.map((card) => ({ ...card, y: card.y - (card.height - nameHeight) / 2, height: nameHeight }));
+  return messages.map((wanted) => {
+    let [best, lowest] = [wanted, Infinity];
+    const box = { ...wanted };
+    for (box.y = box.height / 2; box.y <= layout.height - box.height / 2; box.y += grid) {
+      for (box.x = box.width / 2; box.x <= layout.width - box.width / 2; box.x += grid) {
+        const distance = Math.hypot(box.x - wanted.x, box.y - wanted.y);
+        if (distance >= lowest || taken.some((other) => overlap(box, other) > 0))
+          continue;
+        const cost = distance + detour * cards.reduce((sum, card) => sum + overlap(box, card), 0) / (box.width * box.height);
+        if (cost < lowest)
+          [best, lowest] = [{ ...box }, cost];
+      }
+    }
+    taken.push(best);
+    return best;
+  });
 }

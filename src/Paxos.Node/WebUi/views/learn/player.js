@@ -22,7 +22,7 @@ export class Player {
   /**
    * @param {Stage[]} stages
    * @param {() => void} onChange Called when another moment begins, or when the player starts or stops.
-   * @param {() => Promise<boolean>} getMore Called at the end. Returns false if nothing more happens.
+   * @param {() => Promise<boolean>} getMore Called at the end. Returns false if nothing more happens, and may throw.
    */
   constructor(stages, onChange, getMore) {
     this.stages = stages;
@@ -76,6 +76,11 @@ export class Player {
   seek(at) {
     this.#command++;
     this.isPlaying = false;
+    this.#moveTo(at);
+  }
+
+  /** @param {number} at */
+  #moveTo(at) {
     this.at = Math.min(Math.max(at, 0), this.last);
     this.stages.forEach((stage, i) => stage.show(this.frames[i]));
     this.onChange();
@@ -84,22 +89,29 @@ export class Player {
   async forward() {
     const command = ++this.#command;
     this.isPlaying = false;
+    this.onChange();
     await this.#next(command);
   }
 
-  async play() {
+  /** @param {boolean} [repeats] If the run is over, it begins again. */
+  async play(repeats = false) {
     const command = ++this.#command;
     this.isPlaying = true;
     this.onChange();
-    while (command === this.#command) {
-      const began = performance.now();
-      if (!await this.#next(command))
-        break;
-      const reading = Math.max(...this.runs.map((run, i) => run.readingTime(this.frames[i])));
-      await new Promise((resolve) => setTimeout(resolve, Math.max(reading / this.speed - (performance.now() - began), 250)));
+    try {
+      if (repeats && this.at === this.last && !await this.getMore() && command === this.#command)
+        this.#moveTo(0);
+      while (command === this.#command) {
+        const began = performance.now();
+        if (!await this.#next(command))
+          break;
+        const reading = Math.max(...this.runs.map((run, i) => run.readingTime(this.frames[i])));
+        await new Promise((resolve) => setTimeout(resolve, Math.max(reading / this.speed - (performance.now() - began), 250)));
+      }
+    } finally {
+      if (command === this.#command)
+        this.pause();
     }
-    if (command === this.#command)
-      this.pause();
   }
 
   pause() {

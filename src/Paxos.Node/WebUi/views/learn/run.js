@@ -126,11 +126,11 @@ export function together(runs) {
 }
 
 /**
- * Returns the paragraphs of the introduction, without the source. A line that does not end a sentence goes on in the next one.
+ * Returns the paragraphs of the introduction. A line that does not end a sentence goes on in the next one.
  * @param {Animation} animation
  */
 export function introductionOf({ introduction }) {
-  const text = introduction.filter((line) => !line.startsWith('Source:')).join('\n');
+  const text = introduction.join('\n');
   return text ? text.split(/(?<=[.?!])\n/).map((paragraph) => paragraph.replaceAll('\n', ' ')) : [];
 }
 
@@ -163,20 +163,33 @@ export function textUntil(runs, frames) {
  * @property {string} name The name of the lesson.
  * @property {string} mode `paxos`, `raft`, `both` or `what-if`. Empty: as in the lesson.
  * @property {number} at The moment.
- * @property {string[]} own The lines that the visitor has added after this moment.
+ * @property {string[]} own All lines that the visitor has added after this moment, also those that are not played yet.
+ * @property {number} [shown] The moment of the visitor's run that is visible. Undefined: its end.
  */
 
 /**
  * @param {string} hash
- * @returns {Place}
+ * @returns {Place & { isDamaged: boolean }} If the address is damaged, the place has only the parts before the damage.
  */
 export function parsePlace(hash) {
-  const [lesson = '', at = '', ...own] = hash.replace(/^#learn\/?/, '').split('/').map(decodeURIComponent);
+  const parts = [];
+  let isDamaged = false;
+  try {
+    for (const part of hash.replace(/^#learn\/?/, '').split('/'))
+      parts.push(decodeURIComponent(part));
+  } catch {
+    isDamaged = true;
+  }
+  const [lesson = '', moments = '', ...own] = parts;
   const [name, mode = ''] = lesson.split('~');
-  return { name, mode, at: Math.max(0, Number.parseInt(at) || 0), own };
+  const [at, shown] = moments.split('~').map((moment) => Math.max(0, Number.parseInt(moment) || 0));
+  return { name, mode, at, own, shown, isDamaged };
 }
 
 /** @param {Place} place */
-export function writePlace({ name, mode, at, own }) {
-  return `#learn/${[mode ? `${name}~${mode}` : name, String(at), ...own].map(encodeURIComponent).join('/')}`;
+export function writePlace({ name, mode, at, own, shown }) {
+  const moments = own.length > 0 && shown !== undefined ? `${at}~${shown}` : `${at}`;
+  // Chat programs do not count a parenthesis at the end as a part of the link.
+  const encode = (/** @type {string} */ part) => encodeURIComponent(part).replaceAll('(', '%28').replaceAll(')', '%29');
+  return `#learn/${[mode ? `${name}~${mode}` : name, moments, ...own].map(encode).join('/')}`;
 }

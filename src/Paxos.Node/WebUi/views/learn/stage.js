@@ -1,5 +1,5 @@
 import { h, svg } from '../../dom.js';
-import { layOut, onTheWay } from './geometry.js';
+import { layOut, onTheWay, spread } from './geometry.js';
 import { ballotChip, diskIcon, factLine, valueChip } from './words.js';
 
 /** @import { Layout, Point } from './geometry.js' */
@@ -8,7 +8,7 @@ import { ballotChip, diskIcon, factLine, valueChip } from './words.js';
 /** Where a message waits on its way, until it arrives or is lost. */
 const half = .42;
 
-/** Slots of a log that fit on a card. */
+/** A card shows at most so many slots of a log. */
 const slots = 3;
 
 /** The nodes with their disks, and the messages between them. */
@@ -64,8 +64,7 @@ export class Stage {
     this.#drawLinks(at);
     for (const id of nodes.keys())
       this.#drawCard(id, at);
-    for (const message of inFlight.values())
-      this.#place(this.#messageFor(message), this.#restingPlace(message, at));
+    this.#restingPlaces(at).forEach((point, message) => this.#place(this.#messageFor(message), point));
     this.#markDelayed(at);
   }
 
@@ -82,18 +81,21 @@ export class Stage {
     const before = this.run.scenes[at - 1].inFlight;
     const arriving = frame.arrived.map((id) => before.get(id)).filter((message) => message !== undefined);
     const lost = frame.lost.map((id) => before.get(id)).filter((message) => message !== undefined);
-    const leaving = frame.sent;
+    const resting = this.#restingPlaces(at - 1);
+    const from = (/** @type {Message} */ message) => /** @type {Point} */ (resting.get(message));
     await Promise.all([
-      ...arriving.map((message) => this.#move(message, this.#restingPlace(message, at - 1), this.#pointOf(message, 1), duration / 2, 'arrive')),
-      ...lost.map((message) => this.#lose(message, this.#restingPlace(message, at - 1), duration / 2)),
+      ...arriving.map((message) => this.#move(message, from(message), this.#pointOf(message, 1), duration / 2, 'arrive')),
+      ...lost.map((message) => this.#lose(message, from(message), duration / 2)),
     ]);
     if (showing !== this.#showing)
       return;
     [...arriving, ...lost].forEach((message) => this.#remove(message.id, this.#messages.get(message.id)));
     frame.nodes.forEach((node) => this.#drawCard(node.id, at, true));
-    await Promise.all(leaving.map((message) => this.run.scenes[at].inFlight.has(message.id)
-      ? this.#move(message, this.#pointOf(message, 0), this.#restingPlace(message, at), duration / 2, 'leave')
-      : this.#lose(message, this.#pointOf(message, 0), duration / 2)));
+    const places = this.#restingPlaces(at);
+    await Promise.all(this.run.frames[at].sent.map((message) => {
+      const [start, end] = [this.#pointOf(message, 0), places.get(message)];
+      return end ? this.#move(message, start, end, duration / 2, 'leave') : this.#lose(message, start, duration / 2);
+    }));
     if (showing === this.#showing)
       this.show(at);
   }
@@ -116,19 +118,21 @@ export class Stage {
   /**
    * @param {Message} message
    * @param {number} part
-   * @param {number} [turn]
    */
-  #pointOf(message, part, turn) {
-    return onTheWay(this.#layout, this.#indexOf(message.from), this.#indexOf(message.to), part, turn);
+  #pointOf(message, part) {
+    return onTheWay(this.#layout, this.#indexOf(message.from), this.#indexOf(message.to), part);
   }
 
   /**
-   * @param {Message} message
+   * Returns where each message waits after a frame. It creates their elements, because it needs their sizes.
    * @param {number} at
    */
-  #restingPlace(message, at) {
-    const sameWay = [...this.run.scenes[at].inFlight.values()].filter((other) => other.from === message.from && other.to === message.to);
-    return this.#pointOf(message, half, sameWay.findIndex((other) => other.id === message.id));
+  #restingPlaces(at) {
+    const messages = [...this.run.scenes[at].inFlight.values()];
+    const elements = messages.map((message) => this.#messageFor(message));
+    const places = spread(this.#layout, elements.map(({ offsetWidth, offsetHeight }, i) =>
+      ({ ...this.#pointOf(messages[i], half), width: offsetWidth + 2, height: offsetHeight + 2 })));
+    return new Map(messages.map((message, i) => [message, places[i]]));
   }
 
   /** @param {Message} message */
@@ -226,8 +230,10 @@ export class Stage {
     const before = marksChanges ? this.run.scenes[at - 1]?.nodes.get(id) : undefined;
     let card = this.#cards.get(id);
     if (!card) {
-      card = h('section', { class: 'node', 'aria-label': `Node ${id}` },
-        h('button', { type: 'button', class: 'name', onclick: () => this.onSelect({ node: this.run.scenes[this.#at].nodes.get(id) }) }), h('div', {}));
+      // The button serves the keyboard, and its click reaches the card.
+      const onclick = () => this.onSelect({ node: this.run.scenes[this.#at].nodes.get(id) });
+      card = h('section', { class: 'node', 'aria-label': `Node ${id}`, onclick },
+        h('button', { type: 'button', class: 'name' }), h('div', {}));
       this.#cards.set(id, card);
       this.root.prepend(card);
     }
@@ -249,6 +255,10 @@ export class Stage {
           ...node.writing.map((text) => h('li', { class: 'writing' }, `writes ${text} …`)),
           node.disk.length + node.writing.length + node.log.length === 0 && h('li', { class: 'what' }, 'empty')),
         node.log.length > 0 && this.#log(node, before)));
+    // A narrow card shows fewer entries, so that each one is whole.
+    const log = card.querySelector('.log');
+    while (log && log.children.length > 1 && log.scrollWidth > log.clientWidth)
+      log.firstElementChild?.remove();
   }
 
   /** @param {Picture} node */
