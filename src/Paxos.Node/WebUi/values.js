@@ -5,12 +5,15 @@
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
+/** @param {string} base64 */
+export const bytesOf = (base64) => Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
+
 /**
  * @param {string} base64
  * @returns {Value}
  */
 export function valueOf(base64) {
-  const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
+  const bytes = bytesOf(base64);
   return { text: textOf(bytes), bytes: bytes.length };
 }
 
@@ -49,6 +52,15 @@ export function timeLeft(ms) {
     : hours > 0 ? `${hours}h ${minutes % 60}m`
     : minutes > 0 ? `${minutes}m ${seconds % 60}s`
     : `${seconds}s`;
+}
+
+/**
+ * Returns a typed time to live as the node takes it. It accepts the form of {@link timeLeft}. Empty: the register does not expire.
+ * @param {string} typed
+ */
+export function ttlOf(typed) {
+  const time = typed.trim().replaceAll(/(?<=[a-z])\s+(?=\d)/gi, '');
+  return time.toLowerCase() === 'never' ? '' : time;
 }
 
 /**

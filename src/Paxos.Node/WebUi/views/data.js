@@ -22,7 +22,7 @@ export function mount(root, app) {
   root.append(h('h1', { class: 'unseen' }, title), h('nav', { class: 'parts', 'aria-label': title }, ...links), content);
   let end = () => {};
   const show = () => {
-    const wanted = location.hash.split('/')[1];
+    const wanted = location.hash.split(/[/?]/)[1];
     const name = /** @type {keyof typeof parts} */ (Object.hasOwn(parts, wanted) ? wanted : 'registers');
     links.forEach((link) => link.hash === `#data/${name}` ? link.setAttribute('aria-current', 'page') : link.removeAttribute('aria-current'));
     end();

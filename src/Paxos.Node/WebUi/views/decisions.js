@@ -1,12 +1,20 @@
 /** @import { App } from '../app.js' */
 import { ApiError } from '../app.js';
 import { h } from '../dom.js';
+import { protect } from '../drafts.js';
+import { failureOf } from '../store.js';
 import { encodePath } from '../values.js';
 import { listing } from './listing.js';
 
 export const title = 'Decisions';
 
 const maxShown = 200;
+
+/** @param {string} name */
+const pathOf = (name) => `/v1/decisions/${encodePath(name)}`;
+
+/** @param {string} name */
+const code = (name) => h('code', { class: 'exact' }, name);
 
 /**
  * Builds the part of the view.
@@ -15,57 +23,76 @@ const maxShown = 200;
  * @returns {() => void} Ends it.
  */
 export function mount(root, app) {
-  const name = h('input', { id: 'decision', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono' });
+  let looking = new AbortController();
+  const name = h('input', { id: 'decision', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono', oninput: reset });
   const answer = h('div', { role: 'status', class: 'answer' });
+  const target = h('label', { for: 'proposal' });
+  const value = h('input', { id: 'proposal', required: true, autocomplete: 'off' });
+  const send = h('button', { class: 'primary' }, 'Propose');
+  const proposal = h('form', { class: 'inline', hidden: true, onsubmit: propose }, target, value, send);
   const list = listing(app, 'decisions', {
     Value: (/** @type {{ name: string, value: string }} */ { value }) => value.length > maxShown ? `${value.slice(0, maxShown)}…` : value,
   });
 
-  async function look() {
+  /** The form for a proposal is visible only beside the name that was looked up. It keeps its text for the next name. */
+  function reset() {
+    looking.abort();
+    answer.replaceChildren();
+    proposal.hidden = true;
+  }
+
+  /** @param {Event} event */
+  async function look(event) {
+    event.preventDefault();
+    reset();
+    const [asked, { signal }] = [name.value, looking = new AbortController()];
     try {
-      const response = await app.api(`/v1/decisions/${encodePath(name.value.trim())}`);
-      answer.replaceChildren(h('p', {}, 'It is decided, and never changes:'), h('pre', {}, await response.text()));
+      const decided = await (await app.api(pathOf(asked), { signal })).text();
+      answer.replaceChildren(h('p', {}, code(asked), ' is decided, and never changes:'), h('pre', {}, decided));
     } catch (error) {
-      if (error instanceof ApiError && error.status === 404)
-        answer.replaceChildren(h('p', {}, 'Nothing is decided for this name yet. A decision can never be changed.'), proposal());
-      else
-        fail(error);
+      if (signal.aborted)
+        return;
+      if (!(error instanceof ApiError && error.status === 404)) {
+        answer.replaceChildren(h('p', { class: 'problem' }, /** @type {Error} */ (error).message));
+        return;
+      }
+      const time = new Date().toLocaleTimeString([], { hourCycle: 'h23' });
+      answer.replaceChildren(h('p', {}, 'Nothing was decided for ', code(asked), ` at ${time}. A decision can never be changed.`));
+      target.replaceChildren('Your proposal for ', code(asked));
+      proposal.hidden = false;
     }
   }
 
-  function proposal() {
-    const value = h('input', { id: 'proposal', required: true, autocomplete: 'off' });
-    return h('form', { class: 'inline', onsubmit: (/** @type {Event} */ e) => {
-      e.preventDefault();
-      propose(value.value);
-    } }, h('label', { for: 'proposal' }, 'Your proposal'), value, h('button', { class: 'primary' }, 'Propose'));
-  }
-
-  /** @param {string} value */
-  async function propose(value) {
+  /** @param {Event} event */
+  async function propose(event) {
+    event.preventDefault();
+    const [asked, mine] = [name.value, value.value];
+    send.disabled = value.readOnly = true;
     try {
-      const response = await app.api(`/v1/decisions/${encodePath(name.value.trim())}`, { method: 'POST', body: value });
-      answer.replaceChildren(
-        h('p', {}, response.headers.get('Paxos-Decided') === 'mine' ? 'Your value is decided:' : 'Another proposal was first. This value is decided:'),
-        h('pre', {}, await response.text()));
+      const response = await app.api(pathOf(asked), { method: 'POST', body: mine });
+      const decided = h('pre', {}, await response.text());
+      answer.replaceChildren(...response.headers.get('Paxos-Decided') === 'mine'
+        ? [h('p', {}, 'Your value is decided for ', code(asked), ':'), decided]
+        : [h('p', {}, 'Another proposal was first. This value is decided for ', code(asked), ':'), decided,
+          h('p', {}, 'Your proposal was:'), h('pre', {}, mine)]);
+      value.value = '';
+      proposal.hidden ||= name.value === asked;
       list.refresh();
     } catch (error) {
-      fail(error);
+      answer.replaceChildren(h('p', { class: 'problem' }, code(asked), ': ', failureOf(error, 'Not proposed.')));
     }
-  }
-
-  /** @param {unknown} error */
-  function fail(error) {
-    answer.replaceChildren(h('p', { class: 'problem' }, /** @type {Error} */ (error).message));
+    send.disabled = value.readOnly = false;
   }
 
   root.append(h('div', { class: 'stack' }, h('section', { class: 'panel narrow' },
     h('h2', {}, title),
     h('p', { class: 'muted' }, 'For each name, the nodes decide on one of the proposed values, forever.'),
-    h('form', { class: 'inline', onsubmit: (/** @type {Event} */ e) => {
-      e.preventDefault();
-      look();
-    } }, h('label', { for: 'decision' }, 'Name'), name, h('button', {}, 'Look')),
-    answer), list.element));
-  return list.end;
+    h('form', { class: 'inline', onsubmit: look }, h('label', { for: 'decision' }, 'Name'), name, h('button', {}, 'Look')),
+    answer, proposal), list.element));
+  const release = protect(() => send.disabled ? 'Your proposal has no answer yet.' : value.value ? 'You have typed a proposal.' : undefined);
+  return () => {
+    release();
+    looking.abort();
+    list.end();
+  };
 }

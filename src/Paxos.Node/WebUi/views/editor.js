@@ -1,215 +1,203 @@
 /** @import { ApiError, App } from '../app.js' */
-/** @import { Change } from './registers.js' */
+/** @import { Register } from '../store.js' */
 import { h } from '../dom.js';
+import { mayLeave, protect } from '../drafts.js';
 import { editable, withEdits } from '../edits.js';
+import { absent, failureOf, mayHaveHappened, once, readRegister } from '../store.js';
 import { encodePath, textOf } from '../values.js';
+import { lifetimeFields } from './lifetime.js';
+import { live } from './live.js';
+
+const maxShown = 500;
 
 /**
- * A register as the visitor has seen it.
- * @typedef {object} Seen
- * @property {string} key
- * @property {number} version 0: the register does not exist.
- * @property {ArrayBuffer} bytes
- * @property {string} ttl The remaining time to live. Empty: the register does not expire.
- * @property {string} session The session with which the register ends. Empty: none.
- */
-
-/**
- * @param {string} key
- * @returns {Seen}
- */
-const absent = (key) => ({ key, version: 0, bytes: new ArrayBuffer(0), ttl: '', session: '' });
-
-/** @param {string} key */
-const pathOf = (key) => `/v1/registers/${encodePath(key)}`;
-
-/** @param {Response} response */
-const versionOf = (response) => Number(response.headers.get('ETag')?.replaceAll(/\D/g, ''));
-
-/**
- * Creates the form that writes and deletes a register. It writes only if the register still has the version that the visitor has seen, and
- * changes only what the visitor has changed.
+ * Creates the form that writes and deletes one register. A write sends what the fields show, and succeeds only if the register still has
+ * the version that the visitor has seen. No answer of a node changes the key or the value in the fields.
  * @param {App} app
+ * @param {Register} register
+ * @param {object} owner
+ * @param {(outcome: string) => void} owner.written Called after each write. It gets the outcome if the form is gone, and otherwise ''.
+ * @param {(register: Register) => void} owner.restart Replaces the form with one for this register.
  */
-export function editor(app) {
-  let seen = absent('');
+export function editor(app, register, { written, restart }) {
+  /** The register that a write replaces. */
+  let base = register;
+
+  /** The fields keep the line ends and the byte order mark of this text. Null: the value is not text. */
+  const original = textOf(register.bytes);
+
+  /** What the fields held when they were last loaded or saved. @type {{ key: string, value?: string }} */
+  let saved = { key: register.key, value: editable(original ?? '') };
+
+  /** The bytes of a write whose outcome is unknown. @type {Uint8Array | undefined} */
+  let unconfirmed;
+
+  /** The version that the visitor is asked about. @type {number | undefined} */
+  let offered;
+
   let isWriting = false;
-
-  /** Counts the clicks that open a register, so that a slow answer does not replace a later one. */
-  let opened = 0;
-
   const heading = h('h2');
-  const key = h('input', { id: 'key', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono' });
-  const value = h('textarea', { id: 'value', rows: 8, spellcheck: 'false', class: 'mono' });
-  const ttl = h('input', { id: 'ttl', autocomplete: 'off', spellcheck: 'false', placeholder: 'never' });
-  const keepsSession = h('input', { type: 'checkbox', onchange: showEnd });
-  const owner = h('p');
-  const remove = h('button', { type: 'button', class: 'danger', onclick: () => act('DELETE') }, 'Delete');
-  const news = h('div', { role: 'status' });
-  const form = h('form', { class: 'panel editor', onsubmit: (/** @type {Event} */ e) => {
-    e.preventDefault();
-    act('PUT');
-  } },
-  heading,
-  h('label', { for: 'key' }, 'Key'), key,
-  h('label', { for: 'value' }, 'Value'), value,
-  h('label', { for: 'ttl' }, 'Delete it after (seconds, or 5m, 1h)'), ttl,
-  owner,
-  news,
-  h('div', { class: 'inline' }, h('button', { class: 'primary' }, 'Save'), remove, h('button', { type: 'button', onclick: () => form.hidden = true }, 'Close')));
-  form.hidden = true;
+  const key = h('input', { id: 'key', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono', value: saved.key,
+    readonly: base.version > 0, oninput: () => {
+      current.end();
+      rebase(absent(key.value));
+    } });
+  const value = h('textarea', { id: 'value', rows: 8, spellcheck: 'false', class: 'mono', disabled: original === null }, saved.value);
+  const lifetime = lifetimeFields(register);
+  const remove = h('button', { type: 'button', class: 'danger', onclick: confirmDelete }, 'Delete');
+  const [news, conflict, age] = [h('div', { role: 'status' }), h('div', { role: 'status' }), h('p', { class: 'muted' })];
+  const form = h('form', { class: 'panel editor', onsubmit: put, oninput: () => news.querySelector('.saved')?.remove() },
+    heading, age,
+    h('label', { for: 'key' }, 'Key'), key,
+    h('label', { for: 'value' }, 'Value'), value,
+    original === null && h('p', {}, 'This value is not text, so the page cannot edit it. Saving keeps its bytes.'),
+    ...lifetime.elements,
+    news, conflict,
+    h('div', { class: 'inline' },
+      h('button', { class: 'primary' }, 'Save'), remove, h('button', { type: 'button', onclick: () => mayLeave() && end() }, 'Close')));
 
-  function showEnd() {
-    ttl.placeholder = keepsSession.checked ? 'when its session ends' : 'never';
+  const current = live((signal) => readRegister(app, base.key, signal), (fact) => {
+    age.textContent = fact.line();
+    const now = fact.current;
+    // The visitor's own write must not look like that of somebody else.
+    if (now && !isWriting) {
+      if (now.version === base.version) {
+        lifetime.follow(now);
+        withdraw();
+      } else if (now.version !== offered) {
+        offer(now);
+      }
+    }
+    lifetime.show();
+  });
+  const isUnsaved = () => value.value !== saved.value || (!key.readOnly && key.value !== saved.key) || lifetime.isUnsaved();
+  const release = protect(() => isWriting ? `The write of "${base.key}" has no answer yet.`
+    : isUnsaved() ? `Your changes to "${base.key}" are not saved.` : undefined);
+
+  /** @param {Register} next */
+  function rebase(next) {
+    base = next;
+    unconfirmed = undefined;
+    heading.textContent = base.version ? `Version ${base.version}` : 'New register';
+    remove.hidden = base.version === 0;
+    age.textContent = '';
+    news.replaceChildren();
+    withdraw();
   }
 
-  /** @param {Seen} register */
-  function show(register) {
-    seen = register;
-    const text = textOf(seen.bytes);
-    heading.textContent = seen.version ? `Version ${seen.version}` : 'New register';
-    key.value = seen.key;
-    key.readOnly = seen.version > 0;
-    value.value = editable(text ?? '');
-    value.disabled = text === null;
-    remove.hidden = seen.version === 0;
-    ttl.value = seen.ttl;
-    keepsSession.checked = seen.session !== '';
-    owner.replaceChildren(seen.session && h('label', {}, keepsSession, ` Delete it when session ${seen.session} ends`));
-    showEnd();
-    news.replaceChildren(text === null ? 'This value is not text, so the page cannot edit it. Saving keeps its bytes.' : '');
-    form.hidden = false;
-    (seen.version ? value : key).focus();
+  /** @param {Event} event */
+  function put(event) {
+    event.preventDefault();
+    const sent = { key: base.key, value: value.value };
+    const bytes = original === null ? register.bytes : new TextEncoder().encode(withEdits(original, sent.value));
+    const ending = lifetime.toWrite();
+    write('PUT', ending.query, bytes, (response) => {
+      const version = Number(response.headers.get('ETag')?.replaceAll(/\D/g, ''));
+      saved = sent;
+      // The visitor has typed another key meanwhile, so the form holds a new register.
+      if (base.key !== sent.key)
+        return `Saved "${sent.key}" as version ${version}.`;
+      ending.saved();
+      key.readOnly = true;
+      rebase({ key: sent.key, version, bytes });
+      return isUnsaved() ? `Version ${version} is saved, but not what you have typed since.` : `Saved as version ${version}.`;
+    });
+  }
+
+  function confirmDelete() {
+    if (!confirm(`Delete the register "${base.key}"?${isUnsaved() ? ' Your unsaved changes are lost too.' : ''}`))
+      return;
+    const [name, text] = [base.key, value.value];
+    write('DELETE', '', undefined, () => {
+      if (base.key === name && value.value === text)
+        end();
+      else
+        rebase(absent(base.key));
+      return 'Deleted.';
+    });
   }
 
   /**
-   * @param {string} name
-   * @returns {Promise<Seen>}
+   * @param {'PUT' | 'DELETE'} method
+   * @param {string} query
+   * @param {Uint8Array<ArrayBuffer> | undefined} body
+   * @param {(response: Response) => string} succeeded Returns the text for the visitor.
    */
-  async function read(name) {
-    try {
-      const response = await app.api(pathOf(name));
-      const [time, session] = ['Paxos-TTL', 'Paxos-Session'].map((header) => response.headers.get(header) ?? '');
-      return { key: name, version: versionOf(response), bytes: await response.arrayBuffer(), ttl: time, session };
-    } catch (error) {
-      if (/** @type {ApiError} */ (error).status === 404)
-        return absent(name);
-      throw error;
-    }
-  }
-
-  /** Returns the bytes of the value in the form. */
-  function edited() {
-    const text = textOf(seen.bytes);
-    return text === null ? seen.bytes : /** @type {ArrayBuffer} */ (new TextEncoder().encode(withEdits(text, value.value)).buffer);
-  }
-
-  /** Returns the time to live to write. It has run down since the form was filled, so an unchanged one is read again. */
-  async function wantedTtl() {
-    const typed = ttl.value.trim();
-    if (typed && typed === seen.ttl && seen.version > 0)
-      return (await read(seen.key)).ttl || typed;
-    return typed.toLowerCase() === 'never' ? '' : typed;
-  }
-
-  /** @param {'PUT' | 'DELETE'} method */
-  async function act(method) {
+  async function write(method, query, body, succeeded) {
     if (isWriting)
       return;
-    const { version } = seen;
-    const name = version ? seen.key : key.value.trim();
-    // With the key, the page can repeat the request at another node, and it is applied once.
-    const retryKey = `paxos-retry-${crypto.getRandomValues(new Uint32Array(4)).join('-')}`;
-    const headers = { 'Idempotency-Key': retryKey, ...version ? { 'If-Match': `"${version}"` } : { 'If-None-Match': '*' } };
+    const { key: name, version } = base;
+    const headers = { ...once(), ...version ? { 'If-Match': `"${version}"` } : { 'If-None-Match': '*' } };
+    const nothing = method === 'PUT' ? 'Not saved.' : 'Not deleted.';
+    let [outcome, mayExist] = [h('p', { class: 'problem' }), false];
     isWriting = true;
+    news.replaceChildren(method === 'PUT' ? 'Saving…' : 'Deleting…');
     try {
-      if (method === 'DELETE') {
-        await app.api(pathOf(name), { method, headers });
-        form.hidden = true;
-        return;
-      }
-      const [bytes, time] = [edited(), await wantedTtl()];
-      const session = keepsSession.checked ? seen.session : '';
-      const query = String(new URLSearchParams(Object.entries({ ttl: time, session }).filter(([, given]) => given)));
-      const response = await app.api(pathOf(name) + (query && `?${query}`), { method, headers, body: bytes });
-      show({ key: name, version: versionOf(response), bytes, ttl: time, session });
-      news.replaceChildren(`Saved as version ${seen.version}.`);
+      const response = await app.api(`/v1/registers/${encodePath(name)}${query && `?${query}`}`, { method, headers, body });
+      outcome = h('p', { class: 'saved' }, succeeded(response));
     } catch (error) {
-      if (/** @type {ApiError} */ (error).status === 412)
-        await offer(name, (now) => `Nothing was changed, because the register ${now.version ? `has version ${now.version} now` : 'was deleted or has expired'}.`);
-      else
-        fail(error);
-    } finally {
-      isWriting = false;
+      const isConflict = /** @type {ApiError} */ (error).status === 412;
+      outcome.append(isConflict ? `${nothing} "${name}" ${version ? 'has changed since you loaded it' : 'exists already'}.`
+        : failureOf(error, nothing));
+      mayExist = base.key === name && (isConflict || mayHaveHappened(error));
+      if (mayExist && !isConflict)
+        unconfirmed = body;
     }
+    isWriting = false;
+    news.replaceChildren(outcome);
+    // A read from before the write may still be on its way.
+    if (form.isConnected && (base.version > 0 || mayExist))
+      current.begin();
+    else
+      current.end();
+    written(form.isConnected ? '' : `"${name}": ${outcome.textContent}`);
   }
 
   /**
-   * Somebody else was faster. Lets the visitor choose between the two values.
-   * @param {string} name
-   * @param {(now: Seen) => string} describe
+   * Lets the visitor choose between the value in the form and the stored one.
+   * @param {Register} now
    */
-  async function offer(name, describe) {
-    const before = seen;
-    try {
-      const now = await read(name);
-      if (seen !== before)
-        return;
-      const text = textOf(now.bytes);
-      news.replaceChildren(
-        h('p', { class: 'problem' }, describe(now)),
-        text !== null && now.version > 0 ? h('pre', {}, text.slice(0, 500)) : '',
-        h('div', { class: 'inline' },
-          h('button', { type: 'button', onclick: () => show(now) }, now.version ? 'Take the new value' : 'Start again'),
-          h('button', { type: 'button', onclick: () => keepMine(now) }, 'Keep mine')));
-    } catch (error) {
-      fail(error);
-    }
+  function offer(now) {
+    offered = now.version;
+    const text = textOf(now.bytes);
+    const isMine = unconfirmed?.length === now.bytes.length && unconfirmed.every((byte, i) => byte === now.bytes[i]);
+    news.querySelector('.saved')?.remove();
+    conflict.replaceChildren(
+      h('p', { class: 'problem' }, now.version === 0 ? 'The register was deleted, or has expired.'
+        : `${isMine ? 'It has the value that you sent.' : base.version ? 'Somebody has changed it.' : 'This key is taken.'} `
+          + `It has version ${now.version} now.`),
+      text !== null && now.version > 0 ? h('pre', {}, text.slice(0, maxShown)) : '',
+      text !== null && text.length > maxShown ? h('p', { class: 'muted' }, `… and ${text.length - maxShown} more characters`) : '',
+      h('div', { class: 'inline' },
+        h('button', { type: 'button', onclick: () => restart(current.fact.last ?? now) }, now.version ? 'Take the new value' : 'Start again'),
+        h('button', { type: 'button', onclick: () => keepMine(now) }, 'Keep mine')));
   }
 
-  /** @param {Seen} now */
+  function withdraw() {
+    offered = undefined;
+    conflict.replaceChildren();
+  }
+
+  /**
+   * Changes only the version that a save replaces. The fields stay as they are.
+   * @param {Register} now
+   */
   function keepMine(now) {
-    const typed = ttl.value;
-    const keepsTtl = typed.trim() !== seen.ttl || now.version === 0;
-    show({ ...now, bytes: edited() });
-    if (keepsTtl)
-      ttl.value = typed;
-    news.replaceChildren('Your value is still here. Save it again to replace the new one.');
+    rebase(now);
+    lifetime.detach();
+    // The form has the only copy of this value.
+    saved = { key: saved.key };
+    news.replaceChildren(`Your value is still here. Save it to ${now.version ? 'replace the stored one' : 'create the register again'}.`);
   }
 
-  /** @param {unknown} error */
-  function fail(error) {
-    news.replaceChildren(h('p', { class: 'problem' }, /** @type {Error} */ (error).message));
+  function end() {
+    release();
+    current.end();
+    form.remove();
   }
 
-  return {
-    element: form,
-
-    /**
-     * Reads the register, because the list does not follow its time to live.
-     * @param {string} name
-     * @throws {ApiError}
-     */
-    async open(name) {
-      const click = ++opened;
-      const register = await read(name);
-      if (click === opened)
-        show(register);
-    },
-
-    /** @param {string} prefix */
-    create(prefix) {
-      opened++;
-      show(absent(prefix));
-    },
-
-    /**
-     * Tells the visitor if the open register was changed by somebody else.
-     * @param {Change} change
-     */
-    changed(change) {
-      if (!form.hidden && !isWriting && seen.version > 0 && change.key === seen.key && change.version > seen.version)
-        offer(seen.key, (now) => now.version ? `Somebody has changed it. It has version ${now.version} now.` : 'Somebody has deleted it, or it has expired.');
-    },
-  };
+  rebase(register);
+  if (register.version > 0)
+    current.begin();
+  return { element: form, end, focus: () => (register.version ? value : key).focus() };
 }

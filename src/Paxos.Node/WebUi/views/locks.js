@@ -21,9 +21,9 @@ const columns = {
  */
 export function mount(root, app) {
   const lists = [
-    listing(app, 'locks', columns),
-    listing(app, 'leases', columns),
-    listing(app, 'elections', { Value: (/** @type {Lease} */ lease) => lease.value, ...columns }),
+    listing(app, 'locks', columns, 'lock/'),
+    listing(app, 'leases', columns, 'lease/'),
+    listing(app, 'elections', { Value: (/** @type {Lease} */ lease) => lease.value, ...columns }, 'election/'),
   ];
   root.append(h('div', { class: 'stack' }, ...lists.map((list) => list.element)));
   return () => lists.forEach((list) => list.end());

@@ -1,5 +1,6 @@
 /** @import { App } from '../app.js' */
 import { h } from '../dom.js';
+import { failureOf, once } from '../store.js';
 import { listing } from './listing.js';
 
 export const title = 'Sessions';
@@ -20,20 +21,21 @@ export function mount(root, app) {
     User: (session) => session.user,
     Timeout: (session) => `${session.timeout} s`,
     Keys: (session) => session.keys.join(', ') + (session.moreKeys ? ' and more' : ''),
-    Action: ({ id }) => h('button', { class: 'danger', 'aria-label': `End session ${id}`, onclick: () => end(id) }, 'End'),
+    Action: ({ id }) => h('button', { class: 'danger', 'aria-label': `End session ${id}`, 'data-session': id }, 'End'),
   };
-  const list = listing(app, 'sessions', columns, false);
+  const list = listing(app, 'sessions', columns, null);
+  list.element.addEventListener('click', (e) => end(/** @type {HTMLElement} */ (e.target).dataset.session));
 
-  /** @param {number} id */
+  /** @param {string | undefined} id */
   async function end(id) {
-    if (!confirm(`End session ${id}, and delete its keys?`))
+    if (id === undefined || !confirm(`End session ${id}, and delete its keys?`))
       return;
+    news.textContent = `Ending session ${id}…`;
     try {
-      const headers = { 'Idempotency-Key': `paxos-retry-${crypto.getRandomValues(new Uint32Array(4)).join('-')}` };
-      const { deleted } = await (await app.api(`/v1/sessions/${id}`, { method: 'DELETE', headers })).json();
+      const { deleted } = await (await app.api(`/v1/sessions/${id}`, { method: 'DELETE', headers: once() })).json();
       news.textContent = `Session ${id} has ended. Deleted keys: ${deleted}.`;
     } catch (error) {
-      news.textContent = /** @type {Error} */ (error).message;
+      news.textContent = `Session ${id}: ${failureOf(error, 'Your request had no effect.')}`;
     }
     list.refresh();
   }

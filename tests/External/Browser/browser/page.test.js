@@ -54,6 +54,7 @@ test('Registers are written with compare-and-set, and changes appear by themselv
   await page.getByText('Saved as version').waitFor();
   assert.equal(await command('get shop/<b>tea</b>'), 'one\n');
 
+  page.once('dialog', (dialog) => dialog.accept());
   await page.getByRole('button', { name: 'Delete' }).click();
   await page.getByText('There are no registers yet.').waitFor();
   assert.deepEqual(errors, []);
@@ -100,11 +101,11 @@ test('Saving a register changes only what the visitor has changed', async () => 
 
   await page.getByRole('button', { name: 'edit/text' }).click();
   await page.getByLabel('Value').fill('a\nB\nc\n');
-  const shown = Number(await ttl.inputValue());
+  assert.match(await ttl.inputValue(), /^(1h 0m|5\dm \d+s)$/);
   await save('Saved as version');
   const text = await stored('text');
   assert.equal(text.bytes.toString(), '\uFEFFa\r\nB\nc\r\n');
-  assert.ok(text.ttl > 0 && text.ttl <= shown && shown <= 3600, `${text.ttl}, ${shown}`);
+  assert.ok(text.ttl > 0 && text.ttl <= 3601, `${text.ttl}`);
 
   await page.getByRole('button', { name: 'edit/binary' }).click();
   await page.getByText('Saving keeps its bytes.').waitFor();
@@ -159,9 +160,12 @@ test('A prefix is deleted after a confirmation', async () => {
 
 test('The tree of ZooKeeper is shown', async () => {
   const { page, errors } = await browser.open(`${cluster.urls[1]}/#data/znodes`);
-  await page.getByRole('button', { name: 'zookeeper' }).click();
-  await page.getByRole('button', { name: 'quota' }).click();
+  await page.getByRole('link', { name: 'zookeeper', exact: true }).click();
+  await page.getByRole('link', { name: 'quota' }).click();
   await page.getByText('It has no children.').waitFor();
+  await page.goBack();
+  await page.reload();
+  await page.getByRole('listitem').getByRole('link', { name: 'quota' }).waitFor();
   assert.deepEqual(errors, []);
 });
 

@@ -5,7 +5,6 @@ import { commandOf, effectOf, joinCommandOf } from '../../../../src/Paxos.Node/W
 import { ceilingOf, sumOf } from '../../../../src/Paxos.Node/WebUi/chart.js';
 import { editable, withEdits } from '../../../../src/Paxos.Node/WebUi/edits.js';
 import { mergeEvents } from '../../../../src/Paxos.Node/WebUi/events.js';
-import { eventsIn } from '../../../../src/Paxos.Node/WebUi/sse.js';
 import { encodePath, preview, timeLeft, valueOf } from '../../../../src/Paxos.Node/WebUi/values.js';
 
 /** @param {number} voters */
@@ -73,24 +72,6 @@ test('The calls of all nodes are added up, and the longest latency counts', () =
   const busy = points.filter((point) => point.writes > 0);
   assert.deepEqual(busy.map(({ writes, reads, slowestMs }) => ({ writes, reads, slowestMs })), [{ writes: 25, reads: 2, slowestMs: 9 }]);
   assert.deepEqual([0, 1, 1.5, 21, 500, 501].map(ceilingOf), [1, 1, 2, 50, 500, 1000]);
-});
-
-test('Events are read from a stream, wherever it is cut', async () => {
-  const text = ': applied 5\n\nid: 7\nevent: put\ndata: {"key":"é"}\n\nevent: reset\ndata: x:y\n\nid: 9\n';
-  const bytes = new TextEncoder().encode(text);
-  for (const size of [1, 7, 1000]) {
-    const stream = new ReadableStream({
-      start(controller) {
-        for (let i = 0; i < bytes.length; i += size)
-          controller.enqueue(bytes.slice(i, i + size));
-        controller.close();
-      },
-    });
-    const events = [];
-    for await (const event of eventsIn(stream))
-      events.push(event);
-    assert.deepEqual(events, [{ id: '7', name: 'put', data: '{"key":"é"}' }, { id: undefined, name: 'reset', data: 'x:y' }]);
-  }
 });
 
 test('Values are text if they can be', () => {

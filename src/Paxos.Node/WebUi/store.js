@@ -1,0 +1,71 @@
+/** @import { ApiError, App } from './app.js' */
+import { bytesOf } from './values.js';
+
+/**
+ * A register as a node has reported it.
+ * @typedef {object} Register
+ * @property {string} key
+ * @property {number} version 0: the register does not exist.
+ * @property {Uint8Array<ArrayBuffer>} bytes
+ * @property {number} [expiresAt] In the time of `Date.now()`.
+ * @property {number} [session] The session with which the register ends.
+ */
+
+/** @typedef {{ key: string, version: number, value: string, ttl?: number, session?: number }} Item A register in a page of the HTTP API. */
+
+/**
+ * @param {string} key
+ * @returns {Register}
+ */
+export const absent = (key) => ({ key, version: 0, bytes: new Uint8Array() });
+
+/**
+ * Reads a page of a list.
+ * @param {App} app
+ * @param {string} kind The last segment of the list's path.
+ * @param {{ prefix?: string, after?: string, limit: number }} range
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<{ items: any[], next: string | null }>}
+ */
+export async function readPage(app, kind, { prefix, after, limit }, signal) {
+  const query = new URLSearchParams({ ...prefix && { prefix }, ...after && { after }, limit: String(limit) });
+  return (await app.api(`/v1/${kind}?${query}`, { signal })).json();
+}
+
+/**
+ * Reads a register as the first one of its prefix, because the browser logs each 404 as an error.
+ * @param {App} app
+ * @param {string} key
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Register>}
+ */
+export async function readRegister(app, key, signal) {
+  /** @type {Item | undefined} */
+  const item = (await readPage(app, 'registers', { prefix: key, limit: 1 }, signal)).items[0];
+  if (item?.key !== key)
+    return absent(key);
+  const expiresAt = item.ttl === undefined ? undefined : Date.now() + item.ttl * 1000;
+  return { key, version: item.version, bytes: bytesOf(item.value), expiresAt, session: item.session };
+}
+
+/** Returns the header with which a change is applied once, even if the page repeats it at another node. */
+export const once = () => ({ 'Idempotency-Key': `paxos-retry-${crypto.getRandomValues(new Uint32Array(4)).join('-')}` });
+
+/**
+ * Returns true if a change that has failed may have happened.
+ * @param {unknown} error
+ */
+export const mayHaveHappened = (error) => /** @type {ApiError} */ (error).outcome === 'unknown';
+
+/**
+ * Says why a change has failed.
+ * @param {unknown} error
+ * @param {string} nothing The sentence for a change that certainly has not happened, such as "Not saved."
+ */
+export function failureOf(error, nothing) {
+  const { message, status } = /** @type {ApiError} */ (error);
+  if (!mayHaveHappened(error))
+    return `${nothing} ${message}`;
+  // The message for a broken connection says so itself.
+  return status === 0 ? message : `The outcome is unknown. ${message}`;
+}

@@ -1,0 +1,295 @@
+/** @import { Page } from 'playwright-core' */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, test } from 'node:test';
+import { startBrowser, startCluster } from './harness.js';
+
+/** @type {Awaited<ReturnType<typeof startCluster>>} */
+let cluster;
+
+/** @type {Awaited<ReturnType<typeof startBrowser>>} */
+let browser;
+
+/** @type {{ page: Page, errors: string[] }[]} */
+const opened = [];
+
+before(async () => {
+  [cluster, browser] = await Promise.all([startCluster(1), startBrowser()]);
+});
+
+afterEach(async () => {
+  for (const { page, errors } of opened.splice(0)) {
+    await page.context().close();
+    assert.deepEqual(errors.filter((error) => !error.startsWith('Failed to load resource')), []);
+  }
+});
+
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+/** @type {(path: string, method?: string, body?: string) => Promise<Response>} */
+const api = (path, method, body) => fetch(`${cluster.urls[0]}/v1/${path}`, { method, body });
+
+/** @param {string[]} keys */
+async function put(...keys) {
+  const body = JSON.stringify({ then: keys.map((key) => ({ op: 'put', key, text: 'stored' })) });
+  assert.ok((await fetch(`${cluster.urls[0]}/v1/transactions`, { method: 'POST', body, headers: { 'Content-Type': 'application/json' } })).ok);
+}
+
+/** @param {string} key */
+async function stored(key) {
+  const response = await api(`registers/${key}`);
+  return response.ok ? { text: await response.text(), ttl: response.headers.get('Paxos-TTL'), session: response.headers.get('Paxos-Session') } : null;
+}
+
+/** @param {string} hash */
+async function open(hash = 'data') {
+  const tab = await browser.open(`${cluster.urls[0]}/#${hash}`);
+  opened.push(tab);
+  const { page } = tab;
+  return {
+    page,
+    button: (/** @type {string} */ name) => page.getByRole('button', { name, exact: true }),
+    see: (/** @type {string | RegExp} */ text) => page.getByText(text).first().waitFor(),
+    prefix: page.getByLabel('Keys that begin with'),
+    key: page.getByLabel('Key', { exact: true }),
+    value: page.getByLabel('Value'),
+    ttl: page.getByLabel('Delete it after'),
+    rows: page.locator('tbody tr'),
+  };
+}
+
+/**
+ * Does something that must cause a question, answers it, and returns its type and text.
+ * @param {Page} page
+ * @param {'accept' | 'dismiss'} answer
+ * @param {() => Promise<unknown>} act
+ */
+async function asked(page, answer, act) {
+  const question = page.waitForEvent('dialog').then(async (dialog) => {
+    await dialog[answer]();
+    return `${dialog.type()}: ${dialog.message()}`;
+  });
+  return (await Promise.all([question, act()]))[0];
+}
+
+/**
+ * Holds the page's requests with this method back. Returns the function that lets them pass.
+ * @param {Page} page
+ * @param {string} method
+ */
+async function hold(page, method) {
+  let release = () => {};
+  const released = new Promise((resolve) => release = () => resolve(undefined));
+  await page.route(/\/v1\/registers/, async (route) => {
+    if (route.request().method() === method)
+      await released;
+    await route.fallback();
+  });
+  return release;
+}
+
+test('A page of registers follows its data, and an empty page is not an empty store', async () => {
+  const keys = Array.from({ length: 110 }, (_, i) => `list/${String(i).padStart(3, '0')}`);
+  await put(keys[0]);
+  const { page, button, see, prefix, rows } = await open();
+  await prefix.fill('list/');
+  await button('list/000').waitFor();
+  await put(...keys.slice(1, 60));
+  await put(...keys.slice(60));
+  await button('list/049').waitFor();
+  assert.equal(await rows.count(), 50);
+
+  await api('registers?prefix=list/00', 'DELETE');
+  await button('list/059').waitFor();
+  await see('gone list/009');
+  await button('Next').click();
+  await button('list/109').waitFor();
+  await page.reload();
+  await button('list/109').waitFor();
+  assert.equal(await prefix.inputValue(), 'list/');
+
+  await Promise.all(['06', '07', '08', '09', '1'].map((part) => api(`registers?prefix=list/${part}`, 'DELETE')));
+  await button('list/010').waitFor();
+  assert.ok(await button('Previous').isDisabled());
+});
+
+test('Rows are marked while their answer is late, and go when it fails', async () => {
+  await put('late/a');
+  const { page, button, see, prefix, rows } = await open('data/?registers.prefix=late/');
+  await button('late/a').waitFor();
+  const release = await hold(page, 'GET');
+  await see(/^As of \d+ s ago\./);
+  await prefix.fill('late');
+  assert.equal(await rows.count(), 0);
+  release();
+  await button('late/a').waitFor();
+
+  for (const status of [503, 403]) {
+    await page.route(/\/v1\/registers/, (route) => route.fulfill({ status, json: { detail: `The reason for ${status}.` } }));
+    await see(`The reason for ${status}.`);
+    assert.equal(await rows.count(), 0);
+    assert.ok(await button('Remove all of these').isHidden());
+  }
+});
+
+test('A session leaves the list when it ends, and End belongs to the row that moves up', async () => {
+  const create = async () => (await (await api('sessions?timeout=1h', 'POST')).json()).id;
+  const ids = [await create(), await create()];
+  const { page, button, see, rows } = await open('data/sessions');
+  await rows.nth(1).waitFor();
+  const first = Number(await rows.first().locator('th').textContent());
+  const second = ids.find((id) => id !== first);
+  await api(`sessions/${first}`, 'DELETE');
+  await rows.nth(1).waitFor({ state: 'detached' });
+  await asked(page, 'accept', () => button(`End session ${second}`).click());
+  await see(`Session ${second} has ended.`);
+  await see('There are no sessions.');
+});
+
+test('A save reports whether it may have happened', async () => {
+  const { page, button, see, key, value } = await open();
+  await button('New register').click();
+  await key.fill('outcome');
+  await value.fill('mine');
+  await page.route('**/*', (route) => route.abort());
+  await button('Save').click();
+  await see('Not saved. No node answers.');
+  await page.unrouteAll();
+  assert.equal(await stored('outcome'), null);
+
+  await page.route(/\/v1\/registers\/outcome/, (route) => route.fetch().then(() => route.abort()));
+  await button('Save').click();
+  await see('may have happened');
+  await see('It has the value that you sent.');
+});
+
+test('After a conflict, a save writes the key and the lifetime in the form', async () => {
+  const { id } = await (await api('sessions?timeout=1h', 'POST')).json();
+  await api(`registers/taken?ttl=1h&session=${id}`, 'PUT', 'x'.repeat(600));
+  const { page, button, see, key, value, ttl } = await open();
+  const collide = async () => {
+    await button('New register').click();
+    await key.fill('taken');
+    await value.fill('mine');
+    await button('Save').click();
+    await see('and 100 more characters');
+  };
+  await collide();
+  await button('Keep mine').click();
+  await key.fill('taken ');
+  await button('Save').click();
+  await see('Saved as version');
+  assert.deepEqual(await stored('taken%20'), { text: 'mine', ttl: null, session: null });
+
+  await collide();
+  await button('Keep mine').click();
+  await button('Save').click();
+  await see('Saved as version');
+  assert.deepEqual(await stored('taken'), { text: 'mine', ttl: null, session: null });
+
+  for (const text of ['first', 'second']) {
+    await value.fill(text);
+    assert.equal(await page.getByText('Saved as version').count(), 0);
+    await ttl.fill('7200');
+    const [request] = await Promise.all([page.waitForRequest((sent) => sent.method() === 'PUT'), button('Save').click()]);
+    assert.equal(new URL(request.url()).search, '?ttl=7200');
+    await page.waitForFunction(() => /^[12]h \d+m$/.test(/** @type {HTMLInputElement} */ (document.getElementById('ttl')).value));
+  }
+  await api(`sessions/${id}`, 'DELETE');
+});
+
+test('Deleting asks first, and a prefix keeps its spaces', async () => {
+  await put('build 1', 'build 2', 'builder/config');
+  const { page, button, see, prefix } = await open();
+  await prefix.fill('build ');
+  await button('Remove all of these').click();
+  await see('This deletes 2 registers');
+  const release = await hold(page, 'DELETE');
+  await button('Delete them').click();
+  await see('Deleting 2 registers…');
+  await button('Close').click();
+  release();
+  await see('Deleted registers: 2');
+  await button('Close').click();
+
+  await prefix.fill('build');
+  await button('builder/config').click();
+  assert.match(await asked(page, 'dismiss', () => button('Delete').click()), /"builder\/config"/);
+  assert.ok(await stored('builder/config'));
+  await asked(page, 'accept', () => button('Delete').click());
+  await see('No key begins with this.');
+});
+
+test('A proposal goes only to the name that was looked up', async () => {
+  const { page, button, see } = await open('data/decisions');
+  await page.getByLabel('Name').fill('release/43');
+  await button('Look').click();
+  await page.getByLabel('Your proposal for release/43').fill('ship');
+  await page.getByLabel('Name').fill('release/44');
+  assert.ok(await button('Propose').isHidden());
+  assert.match(await asked(page, 'dismiss', () => page.getByRole('link', { name: 'Locks' }).click()), /proposal/);
+  await button('Look').click();
+  await see('Your proposal for release/44');
+  await button('Propose').click();
+  await see('Your value is decided for release/44');
+  assert.deepEqual([(await api('decisions/release/43')).status, await (await api('decisions/release/44')).text()], [404, 'ship']);
+});
+
+test('Typed text survives a slow save, and every way out asks first', async () => {
+  await put('draft/a', 'draft/b');
+  const { page, button, see, prefix, value } = await open('data/locks');
+  const link = (/** @type {string} */ name) => page.getByRole('link', { name, exact: true });
+  await link('Registers').click();
+  await prefix.fill('draft/');
+  await button('draft/a').click();
+  await value.fill('sent');
+  const release = await hold(page, 'PUT');
+  await button('Save').click();
+  await see('Saving…');
+  await value.fill('sent, and more');
+  release();
+  await see('but not what you have typed since');
+  assert.equal((await stored('draft/a'))?.text, 'sent');
+
+  const address = page.url();
+  for (const [way, leave] of Object.entries({
+    back: () => page.evaluate(() => history.back()),
+    key: () => button('draft/b').click(),
+    create: () => button('New register').click(),
+    close: () => button('Close').click(),
+    part: () => link('Locks').click(),
+    view: () => link('Cluster').click(),
+    reload: () => page.evaluate(() => location.reload()),
+  })) {
+    assert.match(await asked(page, 'dismiss', leave), way === 'reload' ? /^beforeunload/ : /"draft\/a" are not saved/, way);
+    assert.deepEqual([await value.inputValue(), await page.evaluate(() => location.href)], ['sent, and more', address], way);
+  }
+  await asked(page, 'accept', () => link('Locks').click());
+  await see('There are no locks.');
+  // Without a listener, a question would be answered with no.
+  await link('Decisions').click();
+  await see('All decisions');
+});
+
+test('Ten visible tabs of one node all follow the data, and can write', async () => {
+  const { page: first, button, see, value } = await open('data/?registers.prefix=tabs');
+  const tabs = [first];
+  while (tabs.length < 10) {
+    const tab = await first.context().newPage();
+    await tab.goto(first.url());
+    await tab.getByText('No key begins with this.').waitFor();
+    tabs.push(tab);
+  }
+  await button('New register').click();
+  await value.fill('for all');
+  await button('Save').click();
+  await see('Saved as version');
+  for (const tab of tabs) {
+    await tab.getByRole('cell', { name: 'for all' }).waitFor();
+    await tab.getByText('Connected to node a').waitFor();
+    // Without TLS, a browser speaks only HTTP/1.1.
+    assert.deepEqual(await tab.evaluate(() => [document.visibilityState, location.protocol]), ['visible', 'http:']);
+  }
+});

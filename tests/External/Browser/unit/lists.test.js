@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { changesBetween, readablePrefixes } from '../../../../src/Paxos.Node/WebUi/lists.js';
+import { ttlOf } from '../../../../src/Paxos.Node/WebUi/values.js';
+
+test('A list offers the prefixes that the user may read in it', () => {
+  const user = (/** @type {string[]} */ ...prefixes) => ({ name: 'shop', prefixes, isAdmin: false });
+  /** @type {[Parameters<typeof readablePrefixes>[0], string | null, string[]][]} */
+  const cases = [
+    [undefined, 'lock/', ['']],
+    [undefined, null, ['']],
+    [user('lock/shop/', 'shop/'), '', ['lock/shop/', 'shop/']],
+    [user('lock/shop/', 'shop/'), 'lock/', ['shop/']],
+    [user('lo'), 'lock/', ['']],
+    [user('shop/'), 'lease/', []],
+    [user(''), null, []],
+    [{ ...user(''), isAdmin: true }, null, ['']],
+  ];
+  for (const [who, folder, expected] of cases)
+    assert.deepEqual(readablePrefixes(who, folder), expected);
+});
+
+test('A key that only moves between pages is no change', () => {
+  /** @param {string} text Keys with their versions. A final + says that more pages follow. */
+  function page(text) {
+    const items = [...text.matchAll(/(\S)(\d)/gu)].map(([, key, version]) => ({ key, version: Number(version), value: '' }));
+    return { items, next: text.endsWith('+') ? items[items.length - 1].key : null };
+  }
+  for (const [before, now, expected] of [
+    ['a1 b1', 'a1 b1', ''],
+    ['a1 b1', 'a2 c3', '-b +a +c'],
+    ['a1 b1 +', 'b1 c1 +', '-a'],
+    ['b1 c1 +', 'a2 b1 +', '+a'],
+    ['a1 b1 +', '', '-a -b'],
+    ['a1 \uFFFD1 +', '\uFFFD1 😀1 +', '-a'],
+  ])
+    assert.equal(changesBetween(page(before), page(now)).map(({ key, item }) => (item ? '+' : '-') + key).join(' '), expected);
+});
+
+test('A time to live may be typed as the page shows it', () => {
+  assert.deepEqual(['1h 59m', ' 2h ', '60', '1 5', ' Never', ''].map(ttlOf), ['1h59m', '2h', '60', '1 5', '', '']);
+});
