@@ -49,6 +49,9 @@ export class App {
   /** The addresses of all known nodes. The first one is asked first. */
   #addresses = [location.origin];
 
+  /** Ends the reads and watches at a node, by its address. @type {Map<string, AbortController>} */
+  #reads = new Map();
+
   login = new Login(this);
 
   constructor() {
@@ -102,7 +105,7 @@ export class App {
       if (lostAt !== undefined)
         headers.set('Paxos-Repeated-Within', `${Math.ceil(sentAt - lostAt)}`);
       try {
-        const response = await this.ask(node, path, { ...options, headers });
+        const response = await this.ask(node, path, { ...options, headers, signal: isChange ? options.signal : this.#whileAt(node, options.signal) });
         // The node does not serve now, but another one may.
         if (response.status === 503) {
           refusal ??= response;
@@ -116,7 +119,7 @@ export class App {
           throw await ApiError.from(response);
         return response;
       } catch (error) {
-        if (error instanceof ApiError || options.signal?.aborted)
+        if ((error instanceof ApiError && error.status !== 0) || options.signal?.aborted)
           throw error;
         if (isChange)
           lostAt ??= sentAt;
@@ -128,7 +131,28 @@ export class App {
       throw new ApiError(0, 'lost', 'The connection broke before the node answered. The change may have happened. Look before you try again.');
     if (refusal)
       throw await ApiError.from(refusal);
-    throw new ApiError(0, 'unreachable', `No node answers.${isChange ? ' Nothing was changed.' : ''}`);
+    const { exile } = this.nodes;
+    const cause = exile ? `${exile.text} Open the page of a member.` : 'No node answers.';
+    throw new ApiError(0, 'unreachable', isChange ? `${cause} Nothing was changed.` : cause);
+  }
+
+  /**
+   * Ends the reads and watches at a node that is away. A frozen node would keep them open, and their silence would look like no change.
+   * @param {string} node
+   */
+  leave(node) {
+    this.#reads.get(node)?.abort(new ApiError(0, 'unreachable', 'The node does not answer.'));
+    this.#reads.delete(node);
+  }
+
+  /**
+   * @param {string} node
+   * @param {AbortSignal | null} [signal]
+   */
+  #whileAt(node, signal) {
+    const reads = this.#reads.get(node) ?? new AbortController();
+    this.#reads.set(node, reads);
+    return AbortSignal.any([reads.signal, signal ?? []].flat());
   }
 
   /**
@@ -154,10 +178,9 @@ export class App {
       if (token !== null)
         headers.set('Authorization', authorizationOf(token));
       const ended = new AbortController();
-      const end = () => ended.abort();
-      options.signal?.addEventListener('abort', end);
-      const timer = setTimeout(end, patienceMs);
-      const response = await fetch(node + path, { ...options, headers, signal: ended.signal, cache: 'no-store', credentials: 'include' })
+      const signal = AbortSignal.any([ended.signal, options.signal ?? []].flat());
+      const timer = setTimeout(() => ended.abort(), patienceMs);
+      const response = await fetch(node + path, { ...options, headers, signal, cache: 'no-store', credentials: 'include' })
         .finally(() => clearTimeout(timer));
       if (response.status !== 401 || options.token !== undefined)
         return response;

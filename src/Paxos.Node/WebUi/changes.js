@@ -1,4 +1,5 @@
 /** @import { ClusterModel } from './model.js' */
+import { majorityOf } from './model.js';
 
 /** @typedef {'add' | 'promote' | 'replace' | 'remove' | 'lead'} Action */
 
@@ -10,28 +11,29 @@
  * @returns {string[]} Sentences.
  */
 export function effectOf(action, id, cluster) {
-  const { voters } = cluster;
+  const { voters, connected } = cluster;
   const member = cluster.members.find((other) => other.id === id);
+  const share = member?.isConnected ? 1 : 0;
   switch (action) {
     case 'add':
       return [
         'The new node copies all data. It gets a vote when it has caught up.',
-        ...toleranceOf(voters, voters + 1),
+        ...toleranceOf(cluster, voters + 1, connected + 1),
       ];
     case 'promote':
-      return [`${id} gets a vote.`, ...toleranceOf(voters, voters + 1)];
+      return [`${id} gets a vote.`, ...toleranceOf(cluster, voters + 1, connected + share)];
     case 'remove':
       if (member?.role === 'learner')
         return [`${id} has no vote, so the cluster can lose as many voters as before.`];
       return [
         ...member?.isLeader ? [`${id} is the leader. Calls wait until the others have elected a new one.`] : [],
-        ...toleranceOf(voters, voters - 1),
+        ...toleranceOf(cluster, voters - 1, connected - share),
         `The data on ${id} stay on its disk, but it cannot come back with them.`,
       ];
     case 'replace':
       return [
         `Use this if ${id} has lost its disk. The old ${id} never votes again.`,
-        `The number of voters stays ${voters}. Until the new ${id} has copied all data, the cluster can lose one voter less.`,
+        `The number of voters stays ${voters}. Until the new ${id} has copied all data, ${marginOf(voters, connected - share)}.`,
       ];
     case 'lead':
       return [`Calls wait for a moment, while ${id} takes over.`, 'The cluster can lose as many voters as before.'];
@@ -69,20 +71,26 @@ export function freeIdOf(members) {
 }
 
 /**
- * @param {number} before
- * @param {number} after
+ * @param {ClusterModel} cluster
+ * @param {number} voters After the change.
+ * @param {number} up The voters that are up after the change.
  */
-function toleranceOf(before, after) {
-  const [now, then] = [lossesOf(before), lossesOf(after)];
-  const change = `The cluster goes from ${before} to ${after} voters.`;
-  if (after === 0)
+function toleranceOf(cluster, voters, up) {
+  if (voters === 0)
     return ['It is the only voter, so the cluster refuses this.'];
-  if (now === then)
-    return [change, `It can lose ${now === 0 ? 'none' : now} of them, as before${after > before ? ', because a majority needs one more' : ''}.`];
-  return [change, `Then it can lose ${then === 0 ? 'none' : then} of them and still serve. Now it can lose ${now === 0 ? 'none' : now}.`];
+  return [
+    `The cluster goes from ${cluster.voters} to ${voters} voters.`,
+    `Now ${marginOf(cluster.voters, cluster.connected)}.`,
+    `Afterwards, ${marginOf(voters, up)}.`,
+  ];
 }
 
-/** @param {number} voters */
-function lossesOf(voters) {
-  return Math.floor((voters - 1) / 2);
+/**
+ * @param {number} voters
+ * @param {number} up
+ */
+function marginOf(voters, up) {
+  const spare = up - majorityOf(voters);
+  const margin = spare < 0 ? 'has no majority' : spare === 0 ? 'can lose no voter' : `can lose ${spare} ${spare === 1 ? 'voter' : 'voters'}`;
+  return `${up} of ${voters} ${up === 1 ? 'is' : 'are'} up, so the cluster ${margin}`;
 }

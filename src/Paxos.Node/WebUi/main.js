@@ -1,5 +1,6 @@
 import { App } from './app.js';
-import { h } from './dom.js';
+import { connectionOf } from './connection.js';
+import { h, update } from './dom.js';
 import { guardAddress } from './drafts.js';
 import * as cluster from './views/cluster.js';
 import * as data from './views/data.js';
@@ -38,14 +39,8 @@ function show() {
 }
 
 app.nodes.follow(() => {
-  const { status } = app.nodes;
-  name.textContent = status?.cluster ?? 'Paxos';
-  if (!status)
-    connection.replaceChildren('No node answers. The page tries again.');
-  else if (app.node === location.origin)
-    connection.replaceChildren(`Connected to node ${status.node}`);
-  else
-    connection.replaceChildren(`${location.host} is away. The page goes on with `, h('a', { href: `${app.node}/${location.hash}` }, `node ${status.node}`));
+  name.textContent = app.nodes.status?.cluster ?? 'Paxos';
+  update(connection, h('p', { id: 'connection', role: 'status', class: app.nodes.exile && 'problem' }, ...connectionOf(app)));
 });
 // The hash names the view, so the link must not change it.
 document.querySelector('.skip')?.addEventListener('click', (event) => {

@@ -10,6 +10,7 @@
  * answers, but does not take part.
  * @property {string} problem Why it does not take part, and what to do. Empty: there is no problem.
  * @property {boolean} isLeader
+ * @property {boolean} isConnected It is up, and the leader hears it, if there is one.
  * @property {number | null} applied
  * @property {number | null} behind The number of chosen slots that it has not applied.
  * @property {number | null} journalBytes
@@ -18,6 +19,7 @@
  *
  * @typedef {object} ClusterModel
  * @property {string} name
+ * @property {number} epoch Of the configuration.
  * @property {string | null} leader
  * @property {Member[]} members
  * @property {Hearing[]} hearing For each pair of nodes, in both directions.
@@ -25,36 +27,53 @@
  * @property {number} voters
  * @property {number} needed The number of voters that a majority needs.
  * @property {number} connected The number of voters that the leader hears, with itself. Without a leader: the number of voters that are up.
+ * @property {'yes' | 'no' | 'unknown'} hasQuorum Whether a voter hears a majority. unknown: only with voters that have just stopped answering.
  */
 
 /**
- * Puts together what the nodes say about themselves and each other. Returns null if no node answers.
+ * Returns true if a node takes no part any more. Its status still has the leader and the peers of that moment, so only its reason holds.
+ * @param {Status} status
+ */
+export function hasStopped(status) {
+  return status.state === 'refused' || status.state === 'failed';
+}
+
+/**
+ * Puts together what the nodes say about themselves and each other. Returns null if no node that takes part answers.
  * @param {Map<string, Pick<KnownNode, 'address' | 'status' | 'hasAnswered' | 'missed'>>} nodes
  * @returns {ClusterModel | null}
  */
 export function clusterOf(nodes) {
-  const answers = [...nodes.values()].flatMap((node) => node.status ?? []);
+  const answers = [...nodes.values()].flatMap(({ status }) => status && !hasStopped(status) ? status : []);
   if (answers.length === 0)
     return null;
   const { configuration } = newest(answers.map((status) => status.groups[0]), (group) => group.configuration.epoch);
   const everyone = [...configuration.voters, ...configuration.learners];
   const hearing = everyone.flatMap((from) => everyone
     .filter((to) => to.id !== from.id)
-    .map((to) => ({ from: from.id, to: to.id, hears: hears(from.id, to.id, nodes, answers) })));
+    .map((to) => ({ from: from.id, to: to.id, hears: hears(from.id, to.id, answers) })));
   const isHeard = (/** @type {string} */ id) => hearing.some((pair) => pair.to === id && pair.hears);
   /** @returns {Member['state']} */
   const stateOfNode = (/** @type {string} */ id) => {
     const node = nodes.get(id);
     return node?.status ? (node.status.state === 'running' ? 'up' : 'stopped') : isHeard(id) ? stateOfHeard(node) : 'away';
   };
-  // The other nodes need a moment to notice that their leader has ended.
-  const groups = groupsOf(answers).map((group) => group.leader && stateOfNode(group.leader) === 'away' ? { ...group, leader: null } : group);
+  const isUp = (/** @type {string} */ id) => ['up', 'elsewhere'].includes(stateOfNode(id));
+  const mayHear = (/** @type {string} */ from, /** @type {string} */ to) =>
+    !hearing.some((pair) => pair.from === from && pair.to === to && pair.hears === false);
+  const voters = configuration.voters.map((voter) => voter.id);
+  const needed = majorityOf(voters.length);
+  const hearsQuorum = (/** @type {string} */ id, counts = isUp) =>
+    voters.includes(id) && counts(id) && voters.filter((voter) => counts(voter) && mayHear(id, voter)).length >= needed;
+  const mayBeUp = (/** @type {string} */ id) => isUp(id) || (stateOfNode(id) === 'away' && isHeard(id));
+  // The nodes need a moment to notice that their leader has ended, or has lost its quorum.
+  const groups = groupsOf(answers).map((group) => group.leader && !hearsQuorum(group.leader) ? { ...group, leader: null } : group);
   const { leader, chosen } = groups[0];
   /** @type {Member[]} */
   const members = everyone.map(({ id, address, http }) => {
     const node = nodes.get(id);
     const status = node?.status;
-    const applied = status?.groups[0].applied ?? null;
+    const applied = answers.find((answer) => answer.node === id)?.groups[0].applied ?? null;
     const ofLeader = answers.find((answer) => answer.node === leader)?.groups[0];
     const lag = id === leader && ofLeader ? ofLeader.chosen - ofLeader.applied : ofLeader?.lags[id];
     return {
@@ -65,27 +84,34 @@ export function clusterOf(nodes) {
       state: stateOfNode(id),
       problem: [status?.reason ?? status?.groups.find((group) => group.reason)?.reason ?? [], status?.notices ?? []].flat().join(' '),
       isLeader: id === leader,
+      isConnected: isUp(id) && (!leader || mayHear(leader, id)),
       applied,
       // The leader knows all slots of one moment. The nodes have answered at different ones.
       behind: lag ?? (applied !== null ? Math.max(0, chosen - applied) : null),
       journalBytes: status?.groups[0].journalBytes ?? null,
     };
   });
-  const voters = members.filter((member) => member.role === 'voter');
-  const up = voters.filter((voter) => leader
-    ? voter.id === leader || hearing.some((pair) => pair.from === leader && pair.to === voter.id && pair.hears)
-    : voter.state === 'up' || voter.state === 'elsewhere');
   return {
     name: answers[0].cluster,
+    epoch: configuration.epoch,
     leader,
     members,
     hearing,
     groups,
     voters: voters.length,
-    needed: Math.floor(voters.length / 2) + 1,
-    connected: up.length,
+    needed,
+    connected: members.filter((member) => member.role === 'voter' && member.isConnected).length,
+    hasQuorum: voters.some((id) => hearsQuorum(id)) ? 'yes' : voters.some((id) => hearsQuorum(id, mayBeUp)) ? 'unknown' : 'no',
   };
 }
+
+/** @param {number} voters */
+export function majorityOf(voters) {
+  return Math.floor(voters / 2) + 1;
+}
+
+/** The title instead of a summary, while no node that takes part answers. */
+export const unknownState = 'The state of the cluster is unknown';
 
 /**
  * Says in words how the cluster is.
@@ -93,18 +119,26 @@ export function clusterOf(nodes) {
  * @returns {{ level: 'good' | 'warn' | 'bad', title: string, text: string }}
  */
 export function summaryOf(cluster) {
-  const { leader, groups, voters, needed, connected } = cluster;
+  const { leader, groups, voters, needed, connected, hasQuorum } = cluster;
   const missing = cluster.members.filter((member) => member.state === 'away' || member.state === 'stopped').map((member) => member.id);
   const spare = connected - needed;
-  if (!leader && connected < needed) {
+  if (hasQuorum === 'unknown') {
+    return {
+      level: 'warn',
+      title: 'It is not known whether the cluster serves',
+      text: `This page gets no answer from ${listOf(missing)}. The other nodes need a moment to tell whether a majority is left.`,
+    };
+  }
+  if (hasQuorum === 'no') {
     return {
       level: 'bad',
       title: 'The cluster does not serve reads or writes',
-      text: `${connected} of ${voters} voters ${connected === 1 ? 'is' : 'are'} up, but a majority needs ${needed}. No data is lost. `
+      text: connected >= needed ? `${connected} of ${voters} voters are up, but none of them hears a majority. Check the network between them.`
+        : `${connected} of ${voters} voters ${connected === 1 ? 'is' : 'are'} up, but a majority needs ${needed}. No data is lost. `
         + `Start ${listOf(missing) || 'the missing nodes'} again.`,
     };
   }
-  if (!leader || connected < needed || groups.some((group) => !group.leader)) {
+  if (!leader || groups.some((group) => !group.leader)) {
     return {
       level: 'warn',
       title: 'The nodes elect a leader',
@@ -225,11 +259,10 @@ function roundOf(group) {
 /**
  * @param {string} from
  * @param {string} to
- * @param {Map<string, Pick<KnownNode, 'status'>>} nodes
  * @param {Status[]} answers
  */
-function hears(from, to, nodes, answers) {
-  const own = nodes.get(from)?.status?.peers.find((peer) => peer.id === to);
+function hears(from, to, answers) {
+  const own = answers.find((status) => status.node === from)?.peers.find((peer) => peer.id === to);
   if (own)
     return own.isHeard;
   const told = answers.flatMap((status) => status.peers.filter((peer) => peer.id === from && peer.isHeard && peer.hears));

@@ -1,4 +1,6 @@
 /** @import { App } from './app.js' */
+import { Fact, poll } from './knowledge.js';
+import { clusterOf, hasStopped } from './model.js';
 
 /**
  * The answer of `/v1/status`.
@@ -8,7 +10,8 @@
  * @property {'forming' | 'recovering' | 'running' | 'refused' | 'failed'} state
  * @property {string | null} reason
  * @property {Group[]} groups
- * @property {{ id: string, heardMsAgo: number | null, isHeard: boolean, hears: string[] | null }[]} peers
+ * @property {{ id: string, heardMsAgo: number | null, isHeard: boolean, hears: string[] | null, problem?: string }[]} peers
+ * @property {boolean} [settled]
  * @property {{ isServing: boolean }} [zooKeeper]
  * @property {{ wantedVoters: number, paused: boolean, waits: string[], changes: { epoch: number, reason: string }[] }} [healing]
  * @property {string[]} [notices]
@@ -32,112 +35,184 @@
  * @typedef {{ at: number, level: 'info' | 'warning' | 'error', text: string }} LogLine
  */
 
-/** A node, and what it has told this page. */
-export class KnownNode {
-  /** The last status. Undefined: the node does not answer. @type {Status | undefined} */
-  status;
-
-  hasAnswered = false;
-
-  /** How often it did not answer the page, while other nodes heard it. */
-  missed = 0;
-
-  /** @type {Sample[]} */
-  samples = [];
-
-  /** Null: the visitor may not see them. @type {LogLine[] | null} */
-  events = [];
-
-  isAsked = false;
-
-  /** @param {string} address Where the page asks it. Empty: the page cannot. */
-  constructor(address) {
-    this.address = address;
-  }
-}
-
 const intervalMs = 1000;
 
 /** A node that needs longer is shown as away. */
 const patienceMs = 3000;
 
+const maxAgeMs = 2 * intervalMs + patienceMs;
 const keptMs = 5 * 60_000;
 const maxEvents = 200;
 
-/** Asks all nodes for their status each second, while the page is visible. */
+/** A node, and what it has told this page. */
+export class KnownNode {
+  /** @type {Fact<Status>} */
+  report = new Fact(maxAgeMs);
+
+  /** events: null if the visitor may not see them. @type {Fact<{ samples: Sample[], events: LogLine[] | null }>} */
+  activity = new Fact(maxAgeMs);
+
+  /** How often it did not answer the page, while other nodes heard it. */
+  missed = 0;
+
+  /** Since when the page waits for its status. @type {number | undefined} */
+  askedAt;
+
+  /** @param {string} address Where the page asks it. Empty: the page cannot. */
+  constructor(address) {
+    this.address = address;
+  }
+
+  /** Undefined: the node does not answer. */
+  get status() {
+    return this.report.current;
+  }
+
+  get hasAnswered() {
+    return this.report.at !== undefined;
+  }
+}
+
+/** Asks all nodes for their status each second, while the page is visible, and owns what the page knows about the cluster. */
 export class Nodes {
-  /** By the id of the node. @type {Map<string, KnownNode>} */
+  /** The members by id. @type {Map<string, KnownNode>} */
   known = new Map();
 
-  /** @type {Set<() => void>} */
-  #listeners = new Set();
+  /** The node that served the page. It is asked even if it is no member. */
+  home = new KnownNode(location.origin);
+
+  /** The newest members that a node has named. @type {Address[]} */
+  #members = [];
+
+  #hasSeenRunning = false;
+
+  /** False behind a proxy, because the nodes then do not let this page ask them at their own addresses. */
+  #isDirect = false;
+
+  /** True for each listener that needs the nodes' activity. @type {Map<() => void, boolean>} */
+  #listeners = new Map();
 
   /** @param {App} app */
   constructor(app) {
     this.app = app;
-    const first = new KnownNode(location.origin);
-    const tick = () => {
-      if (document.hidden)
-        return;
-      for (const node of this.known.size === 0 ? [first] : this.known.values())
-        this.#ask(node);
-    };
-    setInterval(tick, intervalMs);
-    document.addEventListener('visibilitychange', tick);
-    tick();
+    poll(() => {
+      this.#all().forEach((node) => this.#ask(node));
+      // The answers have aged, even if no new one comes.
+      this.#tell();
+    }, intervalMs);
   }
 
-  /** The last status of the node that answers the page. */
+  /** The current status of the node that answers the page. */
   get status() {
-    return [...this.known.values()].find((node) => node.status && node.address === this.app.node)?.status;
+    return this.#all().find((node) => node.status && node.address === this.app.node)?.status;
+  }
+
+  /** The cluster as it is now. Null: no node that takes part answers, and `outage` says why. */
+  get cluster() {
+    return clusterOf(this.known);
+  }
+
+  /** Says why nothing is known about the cluster. Empty: the page still waits for the first answer. */
+  get outage() {
+    if (this.exile)
+      return 'No member answers this page.';
+    const stopped = this.#all().flatMap(({ status }) => status && hasStopped(status) ? `Node ${status.node} takes no part. ${status.reason ?? ''}` : []);
+    if (stopped.length > 0)
+      return stopped.join(' ');
+    const { report } = this.#all().reduce((newest, node) => (node.report.at ?? 0) > (newest.report.at ?? 0) ? node : newest);
+    return report.line();
   }
 
   /**
-   * Calls the listener now, and after each answer.
+   * Set if the node that served the page is no member. The members then tell this page their status at most.
+   * @returns {{ text: string, members: Address[] } | undefined} members: those whose pages work, as far as is known.
+   */
+  get exile() {
+    const status = this.home.report.last;
+    if (!status || (status.state !== 'refused' && (!this.#hasSeenRunning || this.known.get(status.node) === this.home)))
+      return undefined;
+    const others = this.#members.filter(({ id, http }) => http && this.known.get(id) !== this.home);
+    const answering = others.filter(({ id }) => this.known.get(id)?.status?.state === 'running');
+    return { text: `Node ${status.node}, which served this page, is not a member of the cluster.`, members: answering.length > 0 ? answering : others };
+  }
+
+  /**
+   * Calls the listener now, and whenever the knowledge may have changed.
    * @param {() => void} listener
+   * @param {{ needsActivity?: boolean }} [options] The nodes are asked for their calls and events only while a listener needs them.
    * @returns {() => void} Ends the calls.
    */
-  follow(listener) {
-    this.#listeners.add(listener);
+  follow(listener, { needsActivity = false } = {}) {
+    this.#listeners.set(listener, needsActivity);
     listener();
+    if (needsActivity)
+      this.#all().forEach((node) => this.#askActivity(node));
     return () => this.#listeners.delete(listener);
+  }
+
+  #all() {
+    return [...new Set([this.home, ...this.known.values()])];
+  }
+
+  #tell() {
+    this.#listeners.forEach((_, listener) => listener());
   }
 
   /** @param {KnownNode} node */
   async #ask(node) {
-    if (node.isAsked || !node.address)
+    if (node.askedAt !== undefined) {
+      // The other nodes notice a frozen node before the request times out.
+      if (node.status && Date.now() - node.askedAt > intervalMs / 2 && this.#isHeard(node) === false)
+        this.#lose(node);
       return;
-    node.isAsked = true;
+    }
+    if (!node.address)
+      return;
+    node.askedAt = Date.now();
     try {
       const answer = await this.app.ask(node.address, '/v1/status', {}, patienceMs);
       if (!answer.ok)
         throw new TypeError(`The status is ${answer.status}.`);
       this.#learn(node, await answer.json());
-      if (node.address === location.origin && node.status?.state === 'running')
-        this.app.goOnWith(node.address);
-      await this.#askActivity(node);
     } catch {
-      node.status = undefined;
       node.missed = this.#isHeard(node) ? node.missed + 1 : 0;
-      const next = [...this.known.values()].find((other) => other.status);
-      if (node.address === this.app.node && next)
-        this.app.goOnWith(next.address);
+      this.#lose(node);
     }
-    node.isAsked = false;
-    this.#listeners.forEach((listener) => listener());
+    node.askedAt = undefined;
+    this.#tell();
+    await this.#askActivity(node);
+  }
+
+  /** @param {KnownNode} node */
+  #lose(node) {
+    const wasLost = node.report.failure !== undefined;
+    node.report.fail(new Error('No node answers.'));
+    const next = this.#all().find((other) => other.status?.state === 'running');
+    if (next && node.address === this.app.node)
+      this.app.goOnWith(next.address);
+    // One slow answer does not end the reads that have nowhere else to go.
+    if (next || wasLost)
+      this.app.leave(node.address);
   }
 
   /** @param {KnownNode} node */
   async #askActivity(node) {
-    const last = Math.max(node.samples.at(-1)?.at ?? 0, node.events?.at(-1)?.at ?? 0);
-    const answer = await this.app.ask(node.address, `/v1/activity?after=${last}`);
-    if (!answer.ok)
+    if (!node.status || this.exile || ![...this.#listeners.values()].includes(true))
       return;
-    /** @type {{ samples: Sample[], events: LogLine[] | null }} */
-    const recent = await answer.json();
-    const newest = recent.samples.at(-1)?.at ?? last;
-    node.samples = [...node.samples, ...recent.samples].filter((sample) => sample.at > newest - keptMs);
-    node.events = recent.events && [...node.events ?? [], ...recent.events].slice(-maxEvents);
+    const { samples = [], events = [] } = node.activity.last ?? {};
+    const last = Math.max(samples.at(-1)?.at ?? 0, events?.at(-1)?.at ?? 0);
+    await node.activity.ask(async (signal) => {
+      const answer = await this.app.ask(node.address, `/v1/activity?after=${last}`, { signal }, patienceMs);
+      if (!answer.ok)
+        throw new TypeError(`The status is ${answer.status}.`);
+      /** @type {{ samples: Sample[], events: LogLine[] | null }} */
+      const recent = await answer.json();
+      const newest = recent.samples.at(-1)?.at ?? last;
+      return {
+        samples: [...samples, ...recent.samples].filter((sample) => sample.at > newest - keptMs),
+        events: recent.events && [...events ?? [], ...recent.events].slice(-maxEvents),
+      };
+    });
   }
 
   /**
@@ -146,34 +221,51 @@ export class Nodes {
    * @param {Status} status
    */
   #learn(asked, status) {
-    if (asked.status && asked.status.node !== status.node)
-      Object.assign(asked, new KnownNode(asked.address));
-    asked.status = status;
-    asked.hasAnswered = true;
+    if (asked.report.last?.node !== status.node)
+      asked.activity.forget();
+    asked.report.learn(status);
     asked.missed = 0;
-    const members = status.groups.flatMap(({ configuration }) => [...configuration.voters, ...configuration.learners]);
-    // Behind a proxy, the nodes do not let this page ask them at their own addresses.
-    const isDirect = members.some((member) => member.http && isHere(new URL(member.http)));
-    /** @type {Map<string, KnownNode>} */
-    const known = new Map([[status.node, asked]]);
-    for (const { id, http } of members) {
-      const address = !isDirect || !http ? '' : isHere(new URL(http)) ? location.origin : new URL(http).origin;
-      const node = this.known.get(id);
-      // A node may have started again at another address.
-      const isKnown = node && node !== asked && (node.status || node.address === address);
-      if (!known.has(id))
-        known.set(id, isKnown ? node : new KnownNode(address));
-    }
-    // A node that was removed does not know the newest members.
-    if (status.state === 'running' || this.known.size === 0)
-      this.known = known;
-    this.app.know([...this.known.values()].map((node) => node.address).filter((address) => address));
+    const isRunning = status.state === 'running';
+    const epochOf = (/** @type {Status} */ { groups }) => groups[0].configuration.epoch;
+    const isBehind = this.#all().some((node) => node.status?.state === 'running' && epochOf(node.status) > epochOf(status));
+    // A node that was removed, starts or lags does not know the newest members.
+    if (isRunning ? !isBehind : !this.#hasSeenRunning)
+      this.#learnMembers(asked, status);
+    this.#hasSeenRunning ||= isRunning;
+    if (isRunning && (asked === this.home || (this.status?.state !== 'running' && !this.exile)))
+      this.app.goOnWith(asked.address);
   }
 
-  /** @param {KnownNode} node */
+  /**
+   * @param {KnownNode} asked
+   * @param {Status} status
+   */
+  #learnMembers(asked, status) {
+    this.#members = [...new Map(status.groups
+      .flatMap(({ configuration }) => [...configuration.voters, ...configuration.learners])
+      .map((member) => [member.id, member])).values()];
+    this.#isDirect ||= this.#members.some(({ http }) => http && isHere(new URL(http)));
+    /** @type {Map<string, KnownNode>} */
+    const known = new Map([[status.node, asked]]);
+    for (const { id, http } of this.#members.filter((member) => member.id !== status.node)) {
+      const address = !this.#isDirect || !http ? '' : isHere(new URL(http)) ? location.origin : new URL(http).origin;
+      const node = this.known.get(id);
+      // A node may have started again at another address. A node that has just started knows no address of those that are away.
+      const stays = node && node !== asked && (node.address === address || !http || node.status?.state === 'running');
+      known.set(id, stays ? node : address === location.origin && asked !== this.home ? this.home : new KnownNode(address));
+    }
+    this.known = known;
+    this.app.know([...known.values()].map((node) => node.address).filter((address) => address));
+  }
+
+  /**
+   * Returns whether another node hears this one. Undefined: no other node answers.
+   * @param {KnownNode} node
+   */
   #isHeard(node) {
     const id = [...this.known].find(([, known]) => known === node)?.[0];
-    return [...this.known.values()].some((other) => other.status?.peers.some((peer) => peer.id === id && peer.isHeard));
+    const others = [...this.known.values()].flatMap((other) => other !== node && other.status && !hasStopped(other.status) ? other.status : []);
+    return others.length === 0 ? undefined : others.some(({ peers }) => peers.some((peer) => peer.id === id && peer.isHeard));
   }
 }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Primitives;
 using Paxos.Actors.Monitoring;
@@ -12,13 +13,28 @@ internal sealed class NodePages(Func<NodeStatus> status)
     // A page may remember this answer for ten minutes.
     private const string MaxAge = "600";
 
+    /// <summary>The members whose pages have used this node. Only a change of the members adds an address.</summary>
+    private readonly ConcurrentDictionary<Uri, bool> admitted = new();
+
     /// <summary>Returns true if the request comes from the page of a member of this cluster.</summary>
-    public bool Sent(HttpRequest request) =>
-        request.Headers.Origin is [{ } origin]
-        && Uri.TryCreate(origin, UriKind.Absolute, out var page)
-        && status().Groups
-            .SelectMany(group => group.Voters.Concat(group.Learners))
-            .Any(member => Uri.TryCreate(member.Http, UriKind.Absolute, out var node) && AreSame(page, node));
+    /// <remarks>
+    /// A page that is open while its node is removed may still read the status, and nothing else. Otherwise it could not tell its removal
+    /// from an outage.
+    /// </remarks>
+    public bool Sent(HttpRequest request)
+    {
+        if (request.Headers.Origin is not [{ } origin] || !Uri.TryCreate(origin, UriKind.Absolute, out var page))
+            return false;
+        foreach (var member in status().Groups.SelectMany(group => group.Voters.Concat(group.Learners)))
+        {
+            if (Uri.TryCreate(member.Http, UriKind.Absolute, out var node) && AreSame(page, node))
+            {
+                admitted.TryAdd(node, true);
+                return true;
+            }
+        }
+        return request.Path == StatusRoutes.Status && admitted.Keys.Any(node => AreSame(page, node));
+    }
 
     /// <summary>Tells the browser that the page may read the answer. Returns true if this was the browser's only question.</summary>
     public static bool Admit(HttpContext context)

@@ -1,9 +1,10 @@
 /** @import { App } from '../app.js' */
 /** @import { ClusterModel, Member } from '../model.js' */
 import { chart, format, sumOf } from '../chart.js';
+import { exileOf } from '../connection.js';
 import { h, svg, update } from '../dom.js';
 import { mergeEvents } from '../events.js';
-import { clusterOf, cutsOf, hearingProblemsOf, listOf, stateOf, summaryOf } from '../model.js';
+import { cutsOf, hearingProblemsOf, listOf, stateOf, summaryOf, unknownState } from '../model.js';
 
 export const title = 'Cluster';
 
@@ -19,9 +20,19 @@ export function mount(root, app) {
   const shown = h('div');
   root.append(shown);
   return app.nodes.follow(() => {
-    const cluster = clusterOf(app.nodes.known);
-    update(shown, cluster ? viewOf(cluster, app) : h('div', {}, h('h1', {}, title), h('p', {}, 'No node has answered yet.')));
-  });
+    const { cluster } = app.nodes;
+    update(shown, cluster ? viewOf(cluster, app) : outageOf(app));
+  }, { needsActivity: true });
+}
+
+/** @param {App} app */
+function outageOf(app) {
+  const { outage, exile } = app.nodes;
+  if (!outage)
+    return h('div', {}, h('h1', {}, title), h('p', {}, 'No node has answered yet.'));
+  return h('div', { class: 'stack' },
+    h('div', { class: 'summary bad', role: 'status' }, h('h1', {}, unknownState), h('p', {}, outage)),
+    exile ? exileOf(app) : h('section', { class: 'panel' }, h('h2', {}, 'Events until then'), eventsOf(app)));
 }
 
 /**
@@ -30,10 +41,9 @@ export function mount(root, app) {
  */
 function viewOf(cluster, app) {
   const { level, title: heading, text } = summaryOf(cluster);
-  const nodes = [...app.nodes.known.values()];
-  const points = sumOf(nodes.map((node) => node.samples), Date.now());
   return h('div', { class: 'stack' },
     h('div', { class: `summary ${level}`, role: 'status' }, h('h1', {}, heading), h('p', {}, text)),
+    exileOf(app),
     h('div', { class: 'columns' },
       h('section', { class: 'panel map' }, h('h2', {}, 'Who hears whom'), mapOf(cluster), cutsText(cluster)),
       h('div', { class: 'stack' },
@@ -43,6 +53,13 @@ function viewOf(cluster, app) {
           h('p', { class: 'muted' }, 'A group is a part of the data, with its own log and its own leader. So several nodes may lead at the same time. '
             + 'The leader at the top of the page leads the group default.'),
           groupsTable(cluster)))),
+    ...app.nodes.exile ? [] : activityOf(app));
+}
+
+/** @param {App} app */
+function activityOf(app) {
+  const points = sumOf([...app.nodes.known.values()].map((node) => node.activity.last?.samples ?? []), Date.now());
+  return [
     h('div', { class: 'halves' },
       h('section', { class: 'panel' }, chart('Calls', 'per second', 'calls per second', points, [
         { name: 'writes', style: 'first', value: (point) => point.writes },
@@ -52,7 +69,8 @@ function viewOf(cluster, app) {
         { name: 'half within', style: 'first', value: (point) => point.medianMs },
         { name: '99 % within', style: 'second', value: (point) => point.slowestMs },
       ]))),
-    h('section', { class: 'panel' }, h('h2', {}, 'Events'), eventsOf(app)));
+    h('section', { class: 'panel' }, h('h2', {}, 'Events'), eventsOf(app)),
+  ];
 }
 
 /** @param {ClusterModel} cluster */
@@ -105,7 +123,7 @@ function cutsText(cluster) {
  */
 function membersTable(cluster, app) {
   const rows = cluster.members.map((member) => {
-    const last = app.nodes.known.get(member.id)?.samples.at(-1);
+    const last = app.nodes.known.get(member.id)?.activity.current?.samples.at(-1);
     const isHere = member.state === 'up' || member.state === 'stopped';
     const hears = cluster.hearing.filter((pair) => pair.from === member.id && pair.hears).map((pair) => pair.to);
     const isUnknown = cluster.hearing.some((pair) => pair.from === member.id && pair.hears === null);
@@ -140,7 +158,7 @@ function groupsTable(cluster) {
 
 /** @param {App} app */
 function eventsOf(app) {
-  const logs = new Map([...app.nodes.known].map(([id, node]) => [id, node.events]));
+  const logs = new Map([...app.nodes.known].map(([id, node]) => [id, node.activity.last ? node.activity.last.events : []]));
   if ([...logs.values()].some((log) => log === null))
     return h('p', { class: 'muted' }, 'You need the permission to read everything.');
   const events = mergeEvents(/** @type {Map<string, import('../nodes.js').LogLine[]>} */ (logs)).slice(0, maxEvents);

@@ -33,6 +33,9 @@ export function healingPanel(app) {
     if (!status?.healing)
       return;
     const { paused, wantedVoters, waits, changes } = status.healing;
+    // A failure is about the state in which the button was pressed.
+    if (paused !== isPaused)
+      problem.textContent = '';
     isPaused = paused;
     button.textContent = paused ? 'Resume' : 'Pause';
     update(report, h('div', {},

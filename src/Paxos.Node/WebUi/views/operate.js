@@ -1,14 +1,16 @@
 /** @import { App } from '../app.js' */
 /** @import { Action } from '../changes.js' */
 import { commandOf, effectOf, freeIdOf, joinCommandOf } from '../changes.js';
+import { exileOf } from '../connection.js';
 import { h, update } from '../dom.js';
-import { clusterOf, stateOf, summaryOf } from '../model.js';
+import { stateOf, summaryOf, unknownState } from '../model.js';
+import { Operation, names } from '../operation.js';
 import { healingPanel } from './healing.js';
 
 export const title = 'Operate';
 
-/** @type {Record<Action, string>} */
-const names = { lead: 'Make leader', promote: 'Give a vote', replace: 'Replace', remove: 'Remove', add: 'Add' };
+/** They outlive the view, so that a visitor who comes back sees their outcomes. @type {Operation[]} */
+let operations = [];
 
 /**
  * Builds the view.
@@ -17,7 +19,8 @@ const names = { lead: 'Make leader', promote: 'Give a vote', replace: 'Replace',
  * @returns {() => void} Ends the view.
  */
 export function mount(root, app) {
-  const summary = h('p');
+  const summary = h('p', { id: 'state' });
+  const notice = h('div');
   const rows = h('tbody', {
     onclick: (/** @type {Event} */ e) => {
       const { action, id } = /** @type {HTMLElement} */ (e.target).dataset;
@@ -25,7 +28,7 @@ export function mount(root, app) {
         ask(/** @type {Action} */ (action), id, '');
     },
   });
-  const done = h('p', { role: 'status', class: 'done' });
+  const outcomes = h('div', { role: 'status', id: 'outcomes' });
   const id = h('input', {
     id: 'new-id', required: true, autocomplete: 'off', pattern: '\\s*[A-Za-z0-9_.\\-]+\\s*', title: 'Letters, digits, "-", "_" and ".".', oninput: showJoin,
   });
@@ -34,10 +37,15 @@ export function mount(root, app) {
     title: 'HOST:PORT as in --bind, without http://.', oninput: showJoin,
   });
   const join = h('pre');
+  const table = h('table', { class: 'members' }, h('thead', {}, h('tr', {}, ...['Node', 'State', 'Changes'].map((name) => h('th', {}, name)))), rows);
+  const add = h('button', { class: 'primary' }, 'Add…');
   const healing = healingPanel(app);
 
+  /** The open confirmation. @type {{ dialog: HTMLDialogElement, show: () => void } | undefined} */
+  let question;
+
   function showJoin() {
-    const members = clusterOf(app.nodes.known)?.members ?? [];
+    const members = app.nodes.cluster?.members ?? [];
     id.placeholder = freeIdOf(members);
     // Replacing the same text would end the visitor's selection.
     update(join, h('pre', {}, joinCommandOf(id.value.trim(), address.value.trim(), members)));
@@ -50,52 +58,60 @@ export function mount(root, app) {
    * @param {string} at
    */
   function ask(action, node, at) {
-    const cluster = clusterOf(app.nodes.known);
-    if (!cluster)
-      return;
+    let isSending = false;
+    const effect = h('div');
     const problem = h('p', { class: 'problem', role: 'alert' });
-    const confirm = h('button', { class: action === 'remove' || action === 'replace' ? 'danger' : 'primary' }, names[action]);
+    const confirm = h('button', { class: action === 'remove' || action === 'replace' ? 'danger' : 'primary' });
+    const cancel = h('button', { type: 'button', onclick: () => dialog.close() });
     const dialog = h('dialog', { 'aria-labelledby': 'change', onclose: () => dialog.remove() },
-      h('form', { onsubmit: async (/** @type {Event} */ e) => {
-        e.preventDefault();
-        confirm.disabled = true;
-        confirm.textContent = 'Please wait…';
-        problem.textContent = '';
-        try {
-          await send(action, node, at);
-          done.textContent = action === 'lead' ? `Node ${node} is the leader now.` : `Done: ${names[action].toLowerCase()} ${node}.`;
-          dialog.close();
-        } catch (error) {
-          problem.textContent = /** @type {Error} */ (error).message;
-          confirm.disabled = false;
-          confirm.textContent = names[action];
-        }
-      } },
-      h('h2', { id: 'change' }, action === 'lead' ? `Make ${node} the leader?` : `${names[action]} ${node}?`),
-      ...effectOf(action, node, cluster).map((sentence) => h('p', {}, sentence)),
-      h('p', { class: 'muted' }, 'The same as a command:'),
-      h('pre', {}, commandOf(action, node, at, app.node)),
-      problem,
-      h('div', { class: 'inline' }, confirm, h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'))));
+      h('form', { onsubmit: send },
+        h('h2', { id: 'change' }, action === 'lead' ? `Make ${node} the leader?` : `${names[action]} ${node}?`),
+        effect,
+        h('p', { class: 'muted' }, 'The same as a command:'),
+        h('pre', {}, commandOf(action, node, at, app.node)),
+        problem,
+        h('div', { class: 'inline' }, confirm, cancel)));
+
+    function showQuestion() {
+      const { cluster } = app.nodes;
+      if (!isSending)
+        update(effect, h('div', {}, ...(cluster ? effectOf(action, node, cluster) : [`${unknownState}.`]).map((text) => h('p', {}, text))));
+      confirm.disabled = isSending || !cluster;
+      confirm.textContent = isSending ? 'Please wait…' : names[action];
+      // A request that is on its way cannot be taken back.
+      cancel.textContent = isSending ? 'Close' : 'Cancel';
+    }
+
+    /** @param {Event} e */
+    async function send(e) {
+      e.preventDefault();
+      const operation = new Operation(action, node, at);
+      operations = [...operations.filter((other) => other.isPending), operation];
+      isSending = true;
+      problem.textContent = '';
+      show();
+      const refusal = await operation.send(app);
+      isSending = false;
+      if (refusal && dialog.open) {
+        problem.textContent = refusal;
+        operations = operations.filter((other) => other !== operation);
+      } else {
+        dialog.close();
+      }
+      show();
+    }
+
+    question = { dialog, show: showQuestion };
+    showQuestion();
     document.body.append(dialog);
     dialog.showModal();
   }
 
-  /**
-   * @param {Action} action
-   * @param {string} node
-   * @param {string} at
-   */
-  async function send(action, node, at) {
-    const [path, body] = action === 'lead' ? ['/v1/leader', { id: node }] : ['/v1/members', { action, id: node, address: at || null }];
-    await app.api(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
-  }
-
   root.append(h('div', { class: 'stack' },
     h('h1', {}, title),
+    notice,
     h('section', { class: 'panel' },
-      h('h2', {}, 'Members'), summary, done,
-      h('table', { class: 'members' }, h('thead', {}, h('tr', {}, ...['Node', 'State', 'Changes'].map((name) => h('th', {}, name)))), rows)),
+      h('h2', {}, 'Members'), summary, outcomes, table),
     healing.element,
     h('section', { class: 'panel' },
       h('h2', {}, 'Add a node'),
@@ -107,17 +123,25 @@ export function mount(root, app) {
       } },
       h('label', { for: 'new-id' }, 'Id'), id,
       h('label', { for: 'new-address' }, 'Address'), address,
-      h('button', { class: 'primary' }, 'Add…')))));
+      add))));
 
-  return app.nodes.follow(() => {
-    const cluster = clusterOf(app.nodes.known);
-    if (!cluster)
-      return;
+  function show() {
+    const { cluster, outage, exile } = app.nodes;
+    const mayChange = cluster !== null && !exile;
+    const { title: heading, text } = cluster ? summaryOf(cluster) : { title: unknownState, text: outage || 'No node has answered yet.' };
+    update(summary, h('p', { id: 'state' }, `${heading}. ${text}`));
+    update(notice, h('div', { hidden: !exile }, exileOf(app)));
+    const answers = [...app.nodes.known.values()].flatMap((node) => node.status ?? []);
+    update(outcomes, h('div', { role: 'status', id: 'outcomes' }, ...operations
+      .flatMap((operation) => operation.report(cluster, answers) ?? [])
+      .map((report) => h('p', { class: report.level }, report.text))));
     showJoin();
-    healing.show(cluster.leader);
-    const { title: heading, text } = summaryOf(cluster);
-    summary.textContent = `${heading}. ${text}`;
-    update(rows, h('tbody', {}, ...cluster.members.map((member) => {
+    healing.show(cluster?.leader ?? null);
+    if (question?.dialog.open)
+      question.show();
+    add.disabled = !mayChange;
+    table.hidden = !cluster;
+    update(rows, h('tbody', {}, ...(cluster?.members ?? []).map((member) => {
       /** @type {Action[]} */
       const actions = member.role === 'learner' ? ['promote', 'remove']
         : member.isLeader || member.state === 'away' || member.state === 'stopped' ? ['replace', 'remove']
@@ -125,7 +149,14 @@ export function mount(root, app) {
       return h('tr', {},
         h('th', { scope: 'row' }, member.id),
         h('td', {}, h('span', { class: `state ${member.isLeader ? 'leads' : member.state}` }, stateOf(member))),
-        h('td', { class: 'inline' }, ...actions.map((action) => h('button', { 'data-action': action, 'data-id': member.id }, `${names[action]}…`))));
+        h('td', { class: 'inline' }, ...actions.map((action) =>
+          h('button', { 'data-action': action, 'data-id': member.id, disabled: !mayChange }, `${names[action]}…`))));
     })));
-  });
+  }
+
+  const stop = app.nodes.follow(show);
+  return () => {
+    stop();
+    question?.dialog.close();
+  };
 }

@@ -1,9 +1,11 @@
 /** @import { Page } from 'playwright-core' */
+import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { chromium } from 'playwright-core';
@@ -79,11 +81,15 @@ export async function start(args, text) {
       }
     },
 
-    async stop() {
-      if (child.exitCode !== null)
+    /** @param {'SIGSTOP' | 'SIGCONT'} signal */
+    signal: (signal) => child.kill(signal),
+
+    /** @param {'SIGINT' | 'SIGKILL'} [signal] */
+    async stop(signal = 'SIGINT') {
+      if (child.exitCode !== null || child.signalCode !== null)
         return;
       const ended = new Promise((resolve) => child.once('exit', resolve));
-      child.kill('SIGINT');
+      child.kill(signal);
       await ended;
     },
   };
@@ -123,6 +129,67 @@ export async function startCluster(nodes, ...options) {
       rmSync(directory, { recursive: true, force: true });
     },
   };
+}
+
+/** Starts the nodes a, b and c as processes of their own, which a test can kill, freeze and replace. */
+export async function startNodes() {
+  const directory = mkdtempSync(join(tmpdir(), 'paxos-nodes-'));
+  const ids = ['a', 'b', 'c'];
+  const first = await freePorts(ids.length);
+  const urlOf = (/** @type {string} */ id) => `http://127.0.0.1:${first + ids.indexOf(id)}`;
+  const members = ids.map((id, i) => `${id}=127.0.0.1:${first + 10_000 + i}`).join(',');
+  /** @type {Record<string, Awaited<ReturnType<typeof start>>>} */
+  const processes = {};
+
+  /**
+   * @param {string} id
+   * @param {...string} options
+   */
+  async function launch(id, ...options) {
+    const data = join(directory, id);
+    if (options.includes('--join'))
+      rmSync(data, { recursive: true });
+    processes[id] = await start(['node', '--id', id, '--members', members, '--http', new URL(urlOf(id)).host, '--data', data, ...options], '');
+  }
+
+  /** Returns what `paxos status --json` prints of each node that answers. */
+  async function statuses() {
+    const ask = async (/** @type {string} */ id) => (await fetch(`${urlOf(id)}/v1/status`, { signal: AbortSignal.timeout(1000) })).json();
+    /** @type {import('../../../../src/Paxos.Node/WebUi/nodes.js').Status[]} */
+    const answers = (await Promise.all(ids.map((id) => ask(id).catch(() => [])))).flat();
+    return answers;
+  }
+
+  const ready = () => eventually(async () => {
+    for (const id of ids)
+      assert.ok((await fetch(`${urlOf(id)}/health/ready`)).ok, `${id} is not ready.`);
+  });
+  const kill = (/** @type {string[]} */ ...some) => Promise.all(some.map((id) => processes[id].stop('SIGKILL')));
+  await Promise.all(ids.map((id) => launch(id, '--bootstrap')));
+  await ready();
+  return {
+    urlOf, launch, statuses, ready, kill, processes,
+
+    async stop() {
+      await kill(...ids);
+      rmSync(directory, { recursive: true, force: true });
+    },
+  };
+}
+
+/**
+ * Repeats a check until it passes, and throws its last error if it never does.
+ * @param {() => Promise<void>} check
+ */
+export async function eventually(check) {
+  for (const end = Date.now() + patienceMs; ; await pause(100)) {
+    try {
+      return await check();
+    } catch (error) {
+      if (Date.now() > end)
+        throw error;
+    }
+  }
 }
 
 /**

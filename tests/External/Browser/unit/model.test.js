@@ -1,6 +1,7 @@
 /** @import { Status } from '../../../../src/Paxos.Node/WebUi/nodes.js' */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { effectOf } from '../../../../src/Paxos.Node/WebUi/changes.js';
 import { clusterOf, cutsOf, hearingProblemsOf, summaryOf } from '../../../../src/Paxos.Node/WebUi/model.js';
 
 const ids = ['a', 'b', 'c'];
@@ -120,3 +121,49 @@ test('A learner has no vote', () => {
 });
 
 test('If no node answers, there is nothing to show', () => assert.equal(clusterOf(nodesOf({ up: [] })), null));
+
+for (const state of /** @type {const} */ (['refused', 'failed'])) {
+  test(`A node that is ${state} is not believed about the leader or its peers`, () => {
+    const nodes = nodesOf({ up: ['a', 'b'] });
+    const status = { .../** @type {Status} */ (nodesOf({ leader: 'b', round: 9 }).get('c')?.status), state };
+    const stopped = { address: '', hasAnswered: true, missed: 0, status };
+    const model = clusterOf(nodes.set('c', stopped));
+    assert.deepEqual([model?.leader, model?.connected, model?.members[2].state], ['a', 2, 'stopped']);
+    assert.equal(clusterOf(nodesOf({ up: [] }).set('c', stopped)), null);
+  });
+}
+
+test('Voters that have just stopped answering never count as connected', () => {
+  for (const [silent, title] of [['c', 'Node a is the leader, and node c is away'], ['bc', 'It is not known whether the cluster serves']]) {
+    const nodes = nodesOf();
+    for (const id of silent)
+      Object.assign(/** @type {object} */ (nodes.get(id)), { status: undefined, missed: 1 });
+    const model = /** @type {NonNullable<ReturnType<typeof clusterOf>>} */ (clusterOf(nodes));
+    assert.deepEqual([model.connected, summaryOf(model).title], [3 - silent.length, title]);
+    assert.doesNotMatch(summaryOf(model).text, /can lose/);
+  }
+});
+
+test('Voters that are up but cut off from each other do not serve', () => {
+  const model = cluster({ deaf: { a: ids, b: ids, c: ids } });
+  assert.deepEqual([model.leader, summaryOf(model).level], [null, 'bad']);
+});
+
+test('The effect of a change counts the voters that are up', () => {
+  /** @type {[Parameters<typeof effectOf>[0], string, Parameters<typeof nodesOf>[0], RegExp][]} */
+  const rows = [
+    ['remove', 'c', {}, /from 3 to 2 voters\. Now 3 of 3 .* can lose 1 voter\. Afterwards, 2 of 2 .* can lose no voter\./],
+    ['remove', 'c', { up: ['a', 'c'] }, /Now 2 of 3 .* can lose no voter\. Afterwards, 1 of 2 is up, so the cluster has no majority\./],
+    ['remove', 'b', { up: ['a', 'c'] }, /Afterwards, 2 of 2 .* can lose no voter\./],
+    ['remove', 'a', {}, /a is the leader/],
+    ['remove', 'c', { learners: ['c'] }, /no vote/],
+    ['add', 'd', {}, /Afterwards, 4 of 4 .* can lose 1 voter\./],
+    ['add', 'd', { up: ['a', 'b'] }, /Afterwards, 3 of 4 .* can lose no voter\./],
+    ['promote', 'c', { learners: ['c'] }, /Afterwards, 3 of 3 .* can lose 1 voter\./],
+    ['promote', 'c', { learners: ['c'], up: ['a', 'b'] }, /Afterwards, 2 of 3 .* can lose no voter\./],
+    ['replace', 'c', { up: ['a', 'b'] }, /2 of 3 .* can lose no voter\./],
+    ['replace', 'b', { up: ['a', 'b'] }, /1 of 3 .* has no majority\./],
+  ];
+  for (const [action, id, options, expected] of rows)
+    assert.match(effectOf(action, id, cluster(options)).join(' '), expected);
+});

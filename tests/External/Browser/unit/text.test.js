@@ -1,23 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { commandOf, effectOf, joinCommandOf } from '../../../../src/Paxos.Node/WebUi/changes.js';
+import { commandOf, joinCommandOf } from '../../../../src/Paxos.Node/WebUi/changes.js';
 import { ceilingOf, sumOf } from '../../../../src/Paxos.Node/WebUi/chart.js';
 import { editable, withEdits } from '../../../../src/Paxos.Node/WebUi/edits.js';
 import { mergeEvents } from '../../../../src/Paxos.Node/WebUi/events.js';
 import { encodePath, preview, timeLeft, valueOf } from '../../../../src/Paxos.Node/WebUi/values.js';
-
-/** @param {number} voters */
-const clusterWith = (voters) => /** @type {Parameters<typeof effectOf>[2]} */ (/** @type {unknown} */ (
-  { voters, members: [{ id: 'a', role: 'voter', isLeader: true }, { id: 'b', role: 'voter' }, { id: 'l', role: 'learner' }] }));
-
-test('A change says what it does to the number of losses that the cluster survives', () => {
-  assert.match(effectOf('remove', 'b', clusterWith(3)).join(' '), /from 3 to 2 voters\. Then it can lose none of them and still serve\. Now it can lose 1\./);
-  assert.match(effectOf('remove', 'b', clusterWith(4)).join(' '), /from 4 to 3 voters\. It can lose 1 of them, as before\./);
-  assert.match(effectOf('add', 'd', clusterWith(3)).join(' '), /It can lose 1 of them, as before, because a majority needs one more\./);
-  assert.match(effectOf('remove', 'a', clusterWith(3)).join(' '), /a is the leader/);
-  assert.match(effectOf('remove', 'l', clusterWith(3)).join(' '), /no vote/);
-});
 
 test('A change has the same command', () => {
   assert.equal(commandOf('lead', 'b', '', 'http://127.0.0.1:8081'), 'paxos leader transfer b');
