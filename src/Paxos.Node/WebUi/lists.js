@@ -11,7 +11,8 @@ export function readablePrefixes(user, folder) {
     return [''];
   if (folder === null)
     return user.isAdmin ? [''] : [];
-  return user.prefixes.flatMap((prefix) => folder.startsWith(prefix) ? [''] : prefix.startsWith(folder) ? [prefix.slice(folder.length)] : []);
+  return user.prefixes.flatMap((prefix) =>
+    folder.startsWith(prefix) ? [''] : prefix.startsWith(folder) ? [prefix.slice(folder.length)] : []);
 }
 
 /**

@@ -89,7 +89,8 @@ export function mount(root, app) {
     h('p', { class: 'muted' }, 'For each name, the nodes decide on one of the proposed values, forever.'),
     h('form', { class: 'inline', onsubmit: look }, h('label', { for: 'decision' }, 'Name'), name, h('button', {}, 'Look')),
     answer, proposal), list.element));
-  const release = protect(() => send.disabled ? 'Your proposal has no answer yet.' : value.value ? 'You have typed a proposal.' : undefined);
+  const release = protect(() => send.disabled ? 'Your proposal has no answer yet.'
+    : value.value ? 'You have typed a proposal.' : undefined);
   return () => {
     release();
     looking.abort();

@@ -169,7 +169,8 @@ export function editor(app, register, { written, restart }) {
       text !== null && now.version > 0 ? h('pre', {}, text.slice(0, maxShown)) : '',
       text !== null && text.length > maxShown ? h('p', { class: 'muted' }, `… and ${text.length - maxShown} more characters`) : '',
       h('div', { class: 'inline' },
-        h('button', { type: 'button', onclick: () => restart(current.fact.last ?? now) }, now.version ? 'Take the new value' : 'Start again'),
+        h('button', { type: 'button', onclick: () => restart(current.fact.last ?? now) },
+          now.version ? 'Take the new value' : 'Start again'),
         h('button', { type: 'button', onclick: () => keepMine(now) }, 'Keep mine')));
   }
 

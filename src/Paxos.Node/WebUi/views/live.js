@@ -1,11 +1,7 @@
-/** @import { ApiError } from '../app.js' */
 import { Fact, poll } from '../knowledge.js';
 
 /** An answer is current until two more should have come. */
 const maxAgeMs = 3000;
-
-/** A node logs each refused request, so such a question is repeated less often. */
-const afterRefusalMs = 15_000;
 
 /**
  * Keeps a fact current by polling. A watch would hold a connection, and a browser has only six for all tabs of one node.
@@ -16,7 +12,7 @@ const afterRefusalMs = 15_000;
 export function live(read, show) {
   /** @type {Fact<T>} */
   const fact = new Fact(maxAgeMs);
-  let [askedAt, pending] = [0, 0];
+  let pending = 0;
 
   /** Undefined: the fact is not followed. @type {(() => void) | undefined} */
   let stop;
@@ -24,7 +20,6 @@ export function live(read, show) {
   async function refresh() {
     if (!stop)
       return;
-    askedAt = Date.now();
     pending++;
     const isRecorded = await fact.ask(read);
     pending--;
@@ -36,8 +31,7 @@ export function live(read, show) {
     // `poll` calls it at once, but `begin` asks by itself, also in a hidden tab.
     if (!stop)
       return;
-    const isRefused = [400, 403].includes(/** @type {ApiError | undefined} */ (fact.failure)?.status ?? 0);
-    if (pending === 0 && !(isRefused && Date.now() - askedAt < afterRefusalMs))
+    if (pending === 0)
       refresh();
     show(fact);
   }

@@ -6,7 +6,9 @@ import { place } from './place.js';
 
 export const title = 'ZooKeeper';
 
-/** @typedef {{ path: string, data: string | null, version: number, isEphemeral: boolean, children: string[], next: string | null }} Znode */
+/**
+ * @typedef {{ path: string, data: string | null, version: number, isEphemeral: boolean, children: string[], next: string | null }} Znode
+ */
 
 /**
  * Builds the part of the view. The address names the path, so Back and a reload stay in the tree.

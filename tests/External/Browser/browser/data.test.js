@@ -34,13 +34,15 @@ const api = (path, method, body) => fetch(`${cluster.urls[0]}/v1/${path}`, { met
 /** @param {string[]} keys */
 async function put(...keys) {
   const body = JSON.stringify({ then: keys.map((key) => ({ op: 'put', key, text: 'stored' })) });
-  assert.ok((await fetch(`${cluster.urls[0]}/v1/transactions`, { method: 'POST', body, headers: { 'Content-Type': 'application/json' } })).ok);
+  const headers = { 'Content-Type': 'application/json' };
+  assert.ok((await fetch(`${cluster.urls[0]}/v1/transactions`, { method: 'POST', body, headers })).ok);
 }
 
 /** @param {string} key */
 async function stored(key) {
   const response = await api(`registers/${key}`);
-  return response.ok ? { text: await response.text(), ttl: response.headers.get('Paxos-TTL'), session: response.headers.get('Paxos-Session') } : null;
+  const [ttl, session] = ['Paxos-TTL', 'Paxos-Session'].map((name) => response.headers.get(name));
+  return response.ok ? { text: await response.text(), ttl, session } : null;
 }
 
 /** @param {string} hash */

@@ -105,7 +105,7 @@ test('Saving a register changes only what the visitor has changed', async () => 
   await save('Saved as version');
   const text = await stored('text');
   assert.equal(text.bytes.toString(), '\uFEFFa\r\nB\nc\r\n');
-  assert.ok(text.ttl > 0 && text.ttl <= 3601, `${text.ttl}`);
+  assert.ok(text.ttl > 0 && text.ttl <= 3600, `${text.ttl}`);
 
   await page.getByRole('button', { name: 'edit/binary' }).click();
   await page.getByText('Saving keeps its bytes.').waitFor();
