@@ -105,7 +105,8 @@ export class App {
       if (lostAt !== undefined)
         headers.set('Paxos-Repeated-Within', `${Math.ceil(sentAt - lostAt)}`);
       try {
-        const response = await this.ask(node, path, { ...options, headers, signal: isChange ? options.signal : this.#whileAt(node, options.signal) });
+        const signal = isChange ? options.signal : this.#whileAt(node, options.signal);
+        const response = await this.ask(node, path, { ...options, headers, signal });
         // The node does not serve now, but another one may.
         if (response.status === 503) {
           refusal ??= response;

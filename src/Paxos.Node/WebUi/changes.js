@@ -91,6 +91,8 @@ function toleranceOf(cluster, voters, up) {
  */
 function marginOf(voters, up) {
   const spare = up - majorityOf(voters);
-  const margin = spare < 0 ? 'has no majority' : spare === 0 ? 'can lose no voter' : `can lose ${spare} ${spare === 1 ? 'voter' : 'voters'}`;
+  const margin = spare < 0 ? 'has no majority'
+    : spare === 0 ? 'can lose no voter'
+    : `can lose ${spare} ${spare === 1 ? 'voter' : 'voters'}`;
   return `${up} of ${voters} ${up === 1 ? 'is' : 'are'} up, so the cluster ${margin}`;
 }

@@ -27,7 +27,8 @@
  * @property {number} voters
  * @property {number} needed The number of voters that a majority needs.
  * @property {number} connected The number of voters that the leader hears, with itself. Without a leader: the number of voters that are up.
- * @property {'yes' | 'no' | 'unknown'} hasQuorum Whether a voter hears a majority. unknown: only with voters that have just stopped answering.
+ * @property {'yes' | 'no' | 'unknown'} hasQuorum Whether a voter hears a majority. unknown: only with voters that have just
+ * stopped answering.
  */
 
 /**
@@ -133,7 +134,8 @@ export function summaryOf(cluster) {
     return {
       level: 'bad',
       title: 'The cluster does not serve reads or writes',
-      text: connected >= needed ? `${connected} of ${voters} voters are up, but none of them hears a majority. Check the network between them.`
+      text: connected >= needed
+        ? `${connected} of ${voters} voters are up, but none of them hears a majority. Check the network between them.`
         : `${connected} of ${voters} voters ${connected === 1 ? 'is' : 'are'} up, but a majority needs ${needed}. No data is lost. `
         + `Start ${listOf(missing) || 'the missing nodes'} again.`,
     };

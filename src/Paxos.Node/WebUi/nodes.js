@@ -116,7 +116,8 @@ export class Nodes {
   get outage() {
     if (this.exile)
       return 'No member answers this page.';
-    const stopped = this.#all().flatMap(({ status }) => status && hasStopped(status) ? `Node ${status.node} takes no part. ${status.reason ?? ''}` : []);
+    const stopped = this.#all()
+      .flatMap(({ status }) => status && hasStopped(status) ? `Node ${status.node} takes no part. ${status.reason ?? ''}` : []);
     if (stopped.length > 0)
       return stopped.join(' ');
     const { report } = this.#all().reduce((newest, node) => (node.report.at ?? 0) > (newest.report.at ?? 0) ? node : newest);
@@ -133,7 +134,10 @@ export class Nodes {
       return undefined;
     const others = this.#members.filter(({ id, http }) => http && this.known.get(id) !== this.home);
     const answering = others.filter(({ id }) => this.known.get(id)?.status?.state === 'running');
-    return { text: `Node ${status.node}, which served this page, is not a member of the cluster.`, members: answering.length > 0 ? answering : others };
+    return {
+      text: `Node ${status.node}, which served this page, is not a member of the cluster.`,
+      members: answering.length > 0 ? answering : others,
+    };
   }
 
   /**
@@ -264,7 +268,8 @@ export class Nodes {
    */
   #isHeard(node) {
     const id = [...this.known].find(([, known]) => known === node)?.[0];
-    const others = [...this.known.values()].flatMap((other) => other !== node && other.status && !hasStopped(other.status) ? other.status : []);
+    const others = [...this.known.values()]
+      .flatMap((other) => other !== node && other.status && !hasStopped(other.status) ? other.status : []);
     return others.length === 0 ? undefined : others.some(({ peers }) => peers.some((peer) => peer.id === id && peer.isHeard));
   }
 }

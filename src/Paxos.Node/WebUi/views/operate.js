@@ -37,7 +37,8 @@ export function mount(root, app) {
     title: 'HOST:PORT as in --bind, without http://.', oninput: showJoin,
   });
   const join = h('pre');
-  const table = h('table', { class: 'members' }, h('thead', {}, h('tr', {}, ...['Node', 'State', 'Changes'].map((name) => h('th', {}, name)))), rows);
+  const table = h('table', { class: 'members' },
+    h('thead', {}, h('tr', {}, ...['Node', 'State', 'Changes'].map((name) => h('th', {}, name)))), rows);
   const add = h('button', { class: 'primary' }, 'Add…');
   const healing = healingPanel(app);
 

@@ -149,7 +149,8 @@ export async function startNodes() {
     const data = join(directory, id);
     if (options.includes('--join'))
       rmSync(data, { recursive: true });
-    processes[id] = await start(['node', '--id', id, '--members', members, '--http', new URL(urlOf(id)).host, '--data', data, ...options], '');
+    const http = new URL(urlOf(id)).host;
+    processes[id] = await start(['node', '--id', id, '--members', members, '--http', http, '--data', data, ...options], '');
   }
 
   /** Returns what `paxos status --json` prints of each node that answers. */
