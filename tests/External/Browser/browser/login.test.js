@@ -18,7 +18,7 @@ let browser;
 /** @type {string} */
 let url;
 
-const tokens = { shop: '', bank: '' };
+const tokens = { shop: '', bank: '', guest: '', lead: '' };
 
 before(async () => {
   await paxos('certificates', directory, 'a=127.0.0.1', 'admin');
@@ -31,9 +31,11 @@ before(async () => {
     ], 'ready: serves'),
     startBrowser(),
   ]);
-  [tokens.shop, tokens.bank] = await Promise.all([
+  [tokens.shop, tokens.bank, tokens.guest, tokens.lead] = await Promise.all([
     asAdmin('users', 'add', 'shop', '--write', 'shop/'),
     asAdmin('users', 'add', 'bank', '--read', 'bank'),
+    asAdmin('users', 'add', 'guest', '--write', 'shop/'),
+    asAdmin('users', 'add', 'lead', '--admin', 'shop/'),
     asAdmin('set', 'shop/tea', 'hot'),
     asAdmin('set', 'bank/vault', 'gold'),
   ]);
@@ -130,14 +132,14 @@ test('A user sees their name and prefixes, and leaves nothing behind after signi
 });
 
 test('The page of a removed user is hidden, and its waiting write is not sent for the next user', async () => {
-  const token = await asAdmin('users', 'add', 'guest', '--write', 'shop/');
   const { page } = await open();
-  await signIn(page, token);
+  await signIn(page, tokens.guest);
   await typeDraft(page);
   await page.route('**/v1/registers/**', async (route) => {
-    await asAdmin('users', 'remove', 'guest');
+    if (route.request().method() === 'PUT')
+      await page.request.delete(`${url}/v1/users/guest`, { headers: { Authorization: `Bearer ${tokens.lead}` } });
     await route.continue();
-  }, { times: 1 });
+  });
   const refused = page.waitForResponse((response) => response.request().method() === 'PUT' && response.status() === 401);
   await page.getByRole('button', { name: 'Save', exact: true }).click();
   await refused;
