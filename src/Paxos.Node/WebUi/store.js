@@ -48,6 +48,24 @@ export async function readRegister(app, key, signal) {
   return { key, version: item.version, bytes: bytesOf(item.value), expiresAt, session: item.session };
 }
 
+/**
+ * Returns true if a register is what a write with these bytes and this query makes of it.
+ * @param {Register} register
+ * @param {{ bytes: Uint8Array, query: string }} write
+ */
+export function isResultOf({ version, bytes: stored, expiresAt, session }, { bytes, query }) {
+  const sent = new URLSearchParams(query);
+  return version > 0 && stored.length === bytes.length && stored.every((byte, i) => byte === bytes[i])
+    && sent.has('ttl') === (expiresAt !== undefined) && sent.get('session') === (session?.toString() ?? null);
+}
+
+/**
+ * Returns the time to live that keeps a deadline. It is at least a second, because a node refuses 0.
+ * @param {number} expiresAt
+ * @param {number} now
+ */
+export const remainingMs = (expiresAt, now) => Math.max(1000, expiresAt - now);
+
 /** Returns the header with which a change is applied once, even if the page repeats it at another node. */
 export const once = () => ({ 'Idempotency-Key': `paxos-retry-${crypto.getRandomValues(new Uint32Array(4)).join('-')}` });
 

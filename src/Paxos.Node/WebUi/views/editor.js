@@ -3,12 +3,14 @@
 import { h } from '../dom.js';
 import { mayLeave, protect } from '../drafts.js';
 import { editable, withEdits } from '../edits.js';
-import { absent, failureOf, mayHaveHappened, once, readRegister } from '../store.js';
+import { absent, failureOf, isResultOf, mayHaveHappened, once, readRegister } from '../store.js';
 import { encodePath, textOf } from '../values.js';
 import { lifetimeFields } from './lifetime.js';
 import { live } from './live.js';
 
 const maxShown = 500;
+
+/** @typedef {{ bytes: Uint8Array<ArrayBuffer>, query: string, saved: (version: number) => string }} Save */
 
 /**
  * Creates the form that writes and deletes one register. A write sends what the fields show, and succeeds only if the register still has
@@ -18,8 +20,9 @@ const maxShown = 500;
  * @param {object} owner
  * @param {(outcome: string) => void} owner.written Called after each write. It gets the outcome if the form is gone, and otherwise ''.
  * @param {(register: Register) => void} owner.restart Replaces the form with one for this register.
+ * @param {(key: string) => void} owner.closed Called after the visitor has closed the form.
  */
-export function editor(app, register, { written, restart }) {
+export function editor(app, register, { written, restart, closed }) {
   /** The register that a write replaces. */
   let base = register;
 
@@ -29,16 +32,16 @@ export function editor(app, register, { written, restart }) {
   /** What the fields held when they were last loaded or saved. @type {{ key: string, value?: string }} */
   let saved = { key: register.key, value: editable(original ?? '') };
 
-  /** The bytes of a write whose outcome is unknown. @type {Uint8Array | undefined} */
-  let unconfirmed;
+  /** The saves whose outcome is unknown. At most one of them can replace the base. @type {Save[]} */
+  let unconfirmed = [];
 
   /** The version that the visitor is asked about. @type {number | undefined} */
   let offered;
 
   let isWriting = false;
-  const heading = h('h2');
+  const heading = h('h2', { class: 'path' });
   const key = h('input', { id: 'key', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono', value: saved.key,
-    readonly: base.version > 0, oninput: () => {
+    readonly: base.version > 0, onkeydown: moveToValue, oninput: () => {
       current.end();
       rebase(absent(key.value));
     } });
@@ -54,16 +57,19 @@ export function editor(app, register, { written, restart }) {
     ...lifetime.elements,
     news, conflict,
     h('div', { class: 'inline' },
-      h('button', { class: 'primary' }, 'Save'), remove, h('button', { type: 'button', onclick: () => mayLeave() && end() }, 'Close')));
+      h('button', { class: 'primary' }, 'Save'), remove, h('button', { type: 'button', onclick: close }, 'Close')));
 
   const current = live((signal) => readRegister(app, base.key, signal), (fact) => {
     age.textContent = fact.line();
     const now = fact.current;
     // The visitor's own write must not look like that of somebody else.
     if (now && !isWriting) {
+      const mine = unconfirmed.find((save) => isResultOf(now, save));
       if (now.version === base.version) {
         lifetime.follow(now);
         withdraw();
+      } else if (mine) {
+        news.replaceChildren(h('p', { class: 'saved' }, mine.saved(now.version)));
       } else if (now.version !== offered) {
         offer(now);
       }
@@ -77,12 +83,26 @@ export function editor(app, register, { written, restart }) {
   /** @param {Register} next */
   function rebase(next) {
     base = next;
-    unconfirmed = undefined;
-    heading.textContent = base.version ? `Version ${base.version}` : 'New register';
-    remove.hidden = base.version === 0;
+    unconfirmed = [];
     age.textContent = '';
     news.replaceChildren();
+    describe(false);
     withdraw();
+  }
+
+  /** @param {boolean} isGone */
+  function describe(isGone) {
+    heading.replaceChildren(...base.version === 0 ? ['New register']
+      : ['Register ', h('code', { class: 'exact' }, base.key), isGone ? ' is gone' : `, version ${base.version}`]);
+    remove.hidden = base.version === 0 || isGone;
+  }
+
+  /** @param {KeyboardEvent} event */
+  function moveToValue(event) {
+    if (event.key !== 'Enter' || event.isComposing)
+      return;
+    event.preventDefault();
+    value.focus();
   }
 
   /** @param {Event} event */
@@ -91,8 +111,8 @@ export function editor(app, register, { written, restart }) {
     const sent = { key: base.key, value: value.value };
     const bytes = original === null ? register.bytes : new TextEncoder().encode(withEdits(original, sent.value));
     const ending = lifetime.toWrite();
-    write('PUT', ending.query, bytes, (response) => {
-      const version = Number(response.headers.get('ETag')?.replaceAll(/\D/g, ''));
+    /** @type {Save} */
+    const save = { bytes, query: ending.query, saved(version) {
       saved = sent;
       // The visitor has typed another key meanwhile, so the form holds a new register.
       if (base.key !== sent.key)
@@ -101,14 +121,15 @@ export function editor(app, register, { written, restart }) {
       key.readOnly = true;
       rebase({ key: sent.key, version, bytes });
       return isUnsaved() ? `Version ${version} is saved, but not what you have typed since.` : `Saved as version ${version}.`;
-    });
+    } };
+    write(save, (response) => save.saved(Number(response.headers.get('ETag')?.replaceAll(/\D/g, ''))));
   }
 
   function confirmDelete() {
     if (!confirm(`Delete the register "${base.key}"?${isUnsaved() ? ' Your unsaved changes are lost too.' : ''}`))
       return;
     const [name, text] = [base.key, value.value];
-    write('DELETE', '', undefined, () => {
+    write(undefined, () => {
       if (base.key === name && value.value === text)
         end();
       else
@@ -118,30 +139,30 @@ export function editor(app, register, { written, restart }) {
   }
 
   /**
-   * @param {'PUT' | 'DELETE'} method
-   * @param {string} query
-   * @param {Uint8Array<ArrayBuffer> | undefined} body
+   * @param {Save | undefined} save Undefined: the register is deleted.
    * @param {(response: Response) => string} succeeded Returns the text for the visitor.
    */
-  async function write(method, query, body, succeeded) {
+  async function write(save, succeeded) {
     if (isWriting)
       return;
     const { key: name, version } = base;
+    const [method, query, body] = save ? ['PUT', save.query, save.bytes] : ['DELETE', ''];
     const headers = { ...once(), ...version ? { 'If-Match': `"${version}"` } : { 'If-None-Match': '*' } };
-    const nothing = method === 'PUT' ? 'Not saved.' : 'Not deleted.';
+    const nothing = save ? 'Not saved.' : 'Not deleted.';
     let [outcome, mayExist] = [h('p', { class: 'problem' }), false];
     isWriting = true;
-    news.replaceChildren(method === 'PUT' ? 'Saving…' : 'Deleting…');
+    news.replaceChildren(save ? 'Saving…' : 'Deleting…');
     try {
       const response = await app.api(`/v1/registers/${encodePath(name)}${query && `?${query}`}`, { method, headers, body });
       outcome = h('p', { class: 'saved' }, succeeded(response));
     } catch (error) {
       const isConflict = /** @type {ApiError} */ (error).status === 412;
-      outcome.append(isConflict ? `${nothing} "${name}" ${version ? 'has changed since you loaded it' : 'exists already'}.`
-        : failureOf(error, nothing));
+      outcome.append(!isConflict ? failureOf(error, nothing)
+        : save && unconfirmed.length > 0 ? `"${name}" has changed, perhaps by your earlier save.`
+        : `${nothing} "${name}" ${version ? 'has changed since you loaded it' : 'exists already'}.`);
       mayExist = base.key === name && (isConflict || mayHaveHappened(error));
-      if (mayExist && !isConflict)
-        unconfirmed = body;
+      if (save && mayExist && !isConflict)
+        unconfirmed.push(save);
     }
     isWriting = false;
     news.replaceChildren(outcome);
@@ -160,21 +181,24 @@ export function editor(app, register, { written, restart }) {
   function offer(now) {
     offered = now.version;
     const text = textOf(now.bytes);
-    const isMine = unconfirmed?.length === now.bytes.length && unconfirmed.every((byte, i) => byte === now.bytes[i]);
+    describe(now.version === 0);
+    if (now.version === 0)
+      lifetime.rewind();
     news.querySelector('.saved')?.remove();
     conflict.replaceChildren(
       h('p', { class: 'problem' }, now.version === 0 ? 'The register was deleted, or has expired.'
-        : `${isMine ? 'It has the value that you sent.' : base.version ? 'Somebody has changed it.' : 'This key is taken.'} `
-          + `It has version ${now.version} now.`),
+        : `${base.version ? 'Somebody has changed it.' : 'This key is taken.'} It has version ${now.version} now.`),
       text !== null && now.version > 0 ? h('pre', {}, text.slice(0, maxShown)) : '',
       text !== null && text.length > maxShown ? h('p', { class: 'muted' }, `… and ${text.length - maxShown} more characters`) : '',
       h('div', { class: 'inline' },
         h('button', { type: 'button', onclick: () => restart(current.fact.last ?? now) },
-          now.version ? 'Take the new value' : 'Start again'),
+          now.version ? 'Discard mine and take this one' : 'Discard my text'),
         h('button', { type: 'button', onclick: () => keepMine(now) }, 'Keep mine')));
   }
 
   function withdraw() {
+    if (offered !== undefined)
+      describe(false);
     offered = undefined;
     conflict.replaceChildren();
   }
@@ -189,6 +213,13 @@ export function editor(app, register, { written, restart }) {
     // The form has the only copy of this value.
     saved = { key: saved.key };
     news.replaceChildren(`Your value is still here. Save it to ${now.version ? 'replace the stored one' : 'create the register again'}.`);
+  }
+
+  function close() {
+    if (!mayLeave())
+      return;
+    end();
+    closed(base.key);
   }
 
   function end() {

@@ -1,5 +1,6 @@
 /** @import { Register } from '../store.js' */
 import { h } from '../dom.js';
+import { remainingMs } from '../store.js';
 import { timeLeft, ttlOf } from '../values.js';
 
 /**
@@ -15,7 +16,7 @@ export function lifetimeFields({ expiresAt, session }) {
   let [edits, savedEdits] = [0, 0];
 
   const ttl = h('input', { id: 'ttl', autocomplete: 'off', spellcheck: 'false', oninput: () => {
-    [isStored, expiresAt] = [false, undefined];
+    detach();
     edits++;
   } });
   const keepsSession = h('input', { type: 'checkbox', checked: session !== undefined, onchange: () => {
@@ -25,7 +26,7 @@ export function lifetimeFields({ expiresAt, session }) {
 
   function show() {
     ttl.placeholder = keepsSession.checked ? 'when its session ends' : 'never';
-    const left = expiresAt === undefined ? ttl.value : timeLeft(expiresAt - Date.now());
+    const left = expiresAt === undefined ? ttl.value : timeLeft(remainingMs(expiresAt, Date.now()));
     if (left === ttl.value)
       return;
     // The visitor may be about to type.
@@ -35,7 +36,16 @@ export function lifetimeFields({ expiresAt, session }) {
       ttl.setSelectionRange(start === length ? left.length : start, end === length ? left.length : end);
   }
 
+  /** Stops the countdown. The time in the field counts from the next save, and no stored deadline replaces it. */
+  function detach() {
+    [isStored, expiresAt] = [false, undefined];
+  }
+
   show();
+
+  /** The time that the countdown began with. */
+  let whole = ttl.value;
+
   return {
     elements: [
       h('label', { for: 'ttl' }, 'Delete it after (seconds, or 5m, 1h)'), ttl,
@@ -43,6 +53,7 @@ export function lifetimeFields({ expiresAt, session }) {
     ],
 
     show,
+    detach,
 
     isUnsaved: () => edits !== savedEdits,
 
@@ -55,19 +66,22 @@ export function lifetimeFields({ expiresAt, session }) {
         expiresAt = now.expiresAt;
     },
 
-    /** The form follows a version of somebody else from now on, whose deadline must not replace this one. */
-    detach() {
-      isStored = false;
+    /** Ends the countdown of a register that is gone, and shows the time that it began with. */
+    rewind() {
+      if (expiresAt !== undefined)
+        ttl.value = whole;
+      detach();
     },
 
     /** Returns the query of a write, and a function to call after its success. */
     toWrite() {
-      const time = expiresAt === undefined ? ttlOf(ttl.value) : String(Math.max(0, expiresAt - Date.now()) / 1000);
-      const sentEdits = edits;
+      show();
+      const time = expiresAt === undefined ? ttlOf(ttl.value) : String(remainingMs(expiresAt, Date.now()) / 1000);
+      const [sentEdits, typed] = [edits, expiresAt === undefined ? ttl.value : whole];
       return {
         query: String(new URLSearchParams({ ...time && { ttl: time }, ...keepsSession.checked && { session: String(session) } })),
         saved() {
-          savedEdits = sentEdits;
+          [savedEdits, whole] = [sentEdits, typed];
           isStored = edits === sentEdits;
         },
       };

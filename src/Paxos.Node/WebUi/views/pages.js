@@ -1,4 +1,5 @@
 /** @import { App } from '../app.js' */
+/** @import { Fact } from '../knowledge.js' */
 import { h, update } from '../dom.js';
 import { readablePrefixes } from '../lists.js';
 import { readPage } from '../store.js';
@@ -22,7 +23,7 @@ const pageSize = 50;
  * @param {HTMLTableElement} list.table A table without a body.
  * @param {(item: Item) => HTMLElement} list.rowOf
  * @param {(prefix: string) => string} list.nothing Says that the list is empty.
- * @param {(page: Page<Item> | undefined) => void} [list.shown] Gets the page in the table. Undefined: there is none.
+ * @param {(fact: Fact<Page<Item>>) => void} [list.shown] Called after the table has shown what is known about its page.
  */
 export function pages(app, { kind, folder, table, rowOf, nothing, shown }) {
   const [prefixName, afterName] = [`${kind}.prefix`, `${kind}.after`];
@@ -95,7 +96,7 @@ export function pages(app, { kind, folder, table, rowOf, nothing, shown }) {
     update(rows, h('tbody', { class: fact.current ? null : 'outdated' }, ...page?.items.map(rowOf) ?? []));
     back.disabled = starts.length === 0;
     forth.disabled = !page?.next;
-    shown?.(page);
+    shown?.(fact);
   }
 
   return { element, prefix, rows, begin: list.begin, refresh: list.refresh, end: list.end };

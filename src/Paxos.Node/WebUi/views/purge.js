@@ -1,5 +1,6 @@
 /** @import { App } from '../app.js' */
 import { h } from '../dom.js';
+import { protect } from '../drafts.js';
 import { failureOf, once, readPage } from '../store.js';
 
 /** The largest page that a node sends. */
@@ -13,8 +14,9 @@ const registers = (count) => `${count.toLocaleString('en')} ${count === 1 ? 'reg
  * @param {App} app
  * @param {string} prefix
  * @param {() => void} done
+ * @param {AbortSignal} unmounted Closes the dialog. A running deletion still reports its outcome.
  */
-export function confirmPurge(app, prefix, done) {
+export function confirmPurge(app, prefix, done, unmounted) {
   const counting = new AbortController();
   const outcome = h('p', { role: 'status' }, 'Counting the registers…');
   const progress = h('progress', { 'aria-label': 'Please wait' });
@@ -48,8 +50,10 @@ export function confirmPurge(app, prefix, done) {
     confirm.remove();
     close.textContent = 'Close';
     outcome.textContent = `Deleting ${registers(total)}…`;
+    const release = protect(() => unmounted.aborted ? undefined : `The deletion of ${registers(total)} has no answer yet.`);
     const request = app.api(`/v1/registers?${new URLSearchParams({ prefix })}`, { method: 'DELETE', headers: once() });
     await report(request.then(async (response) => `Deleted registers: ${(await response.json()).deleted}`));
+    release();
     // The visitor must see the outcome, even after closing the dialog.
     open();
     done();
@@ -72,6 +76,7 @@ export function confirmPurge(app, prefix, done) {
     dialog.showModal();
   }
 
+  unmounted.addEventListener('abort', () => dialog.close());
   open();
   report(count());
 }

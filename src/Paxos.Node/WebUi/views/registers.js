@@ -22,7 +22,7 @@ const maxChanges = 20;
  * @returns {() => void} Ends it.
  */
 export function mount(root, app) {
-  /** @type {Page<Item> | undefined} */
+  /** The page in the table, if it is current. Changes since an outdated page have no known time. @type {Page<Item> | undefined} */
   let shown;
 
   /** @type {ReturnType<typeof editor> | undefined} */
@@ -33,8 +33,10 @@ export function mount(root, app) {
 
   const news = h('p', { role: 'status' });
   const changes = h('ol', { class: 'events' });
-  const purge = h('button', { class: 'danger', hidden: true, onclick: () => confirmPurge(app, list.prefix.value, list.refresh) },
-    'Remove all of these');
+  const mounted = new AbortController();
+  const create = h('button', { class: 'primary', onclick: () => edit(absent(list.prefix.value)) }, 'New register');
+  const purge = h('button', { class: 'danger', hidden: true,
+    onclick: () => confirmPurge(app, list.prefix.value, list.refresh, mounted.signal) }, 'Delete all of these');
   const list = pages(app, {
     kind: 'registers',
     folder: '',
@@ -43,8 +45,11 @@ export function mount(root, app) {
     rowOf,
     nothing: (prefix) => prefix.startsWith('/') ? 'No key begins with a slash. Remove it.'
       : prefix ? 'No key begins with this.' : 'There are no registers yet.',
-    shown(page) {
-      purge.hidden = list.prefix.value === '' || !page?.items.length;
+    shown({ current: page, last, failure }) {
+      purge.hidden = list.prefix.value === '' || failure !== undefined || !last?.items.length;
+      // The query is another one, or was refused.
+      if (!last)
+        changes.replaceChildren();
       if (shown && page && page !== shown)
         showChanges(changesBetween(shown, page));
       shown = page;
@@ -74,12 +79,20 @@ export function mount(root, app) {
   function restart(register) {
     side?.end();
     news.textContent = '';
-    side = editor(app, register, { restart, written(outcome) {
+    side = editor(app, register, { restart, closed: returnTo, written(outcome) {
       news.textContent = outcome;
       list.refresh();
     } });
     layout.append(side.element);
     side.focus();
+  }
+
+  /**
+   * Moves the focus to a row, which also scrolls to it.
+   * @param {string} key
+   */
+  function returnTo(key) {
+    ([...list.rows.querySelectorAll('button')].find((button) => button.dataset.key === key) ?? create).focus();
   }
 
   /** @param {ReturnType<typeof changesBetween>} found */
@@ -99,14 +112,14 @@ export function mount(root, app) {
   const layout = h('div', { class: 'with-side' }, h('div', { class: 'stack' },
     h('section', { class: 'panel' },
       h('div', { class: 'inline' },
-        h('label', { for: list.prefix.id }, 'Keys that begin with'), list.prefix,
-        h('button', { class: 'primary', onclick: () => edit(absent(list.prefix.value)) }, 'New register'), purge),
+        h('label', { for: list.prefix.id }, 'Keys that begin with'), list.prefix, create, purge),
       news, list.element),
     h('section', { class: 'panel' }, h('h2', {}, 'Changes in this table'),
       h('p', { class: 'muted' }, 'The table is read once a second, so it can miss a short-lived value.'), changes)));
   root.append(layout);
   list.begin();
   return () => {
+    mounted.abort();
     list.end();
     clicked.forget();
     side?.end();

@@ -106,8 +106,17 @@ test('A page of registers follows its data, and an empty page is not an empty st
   await api('registers?prefix=list/00', 'DELETE');
   await button('list/059').waitFor();
   await see('gone list/009');
+  await page.setViewportSize({ width: 390, height: 800 });
+  const tabs = await page.locator('nav.parts a:visible').evaluateAll((links) => links.map((link) => link.getBoundingClientRect().top));
+  assert.equal(new Set(tabs).size, 1);
+  await button('list/050').click();
+  await see(/^Register list\/050, version \d+$/);
+  await button('Close').click();
+  const top = (await button('list/050').boundingBox())?.y ?? -1;
+  assert.ok(top >= 0 && top < 800, `The row is at ${top}.`);
   await button('Next').click();
   await button('list/109').waitFor();
+  assert.equal(await page.locator('.events li').count(), 0);
   await page.reload();
   await button('list/109').waitFor();
   assert.equal(await prefix.inputValue(), 'list/');
@@ -132,7 +141,7 @@ test('Rows are marked while their answer is late, and go when it fails', async (
     await page.route(/\/v1\/registers/, (route) => route.fulfill({ status, json: { detail: `The reason for ${status}.` } }));
     await see(`The reason for ${status}.`);
     assert.equal(await rows.count(), 0);
-    assert.ok(await button('Remove all of these').isHidden());
+    assert.ok(await button('Delete all of these').isHidden());
   }
 });
 
@@ -154,7 +163,9 @@ test('A save reports whether it may have happened', async () => {
   const { page, button, see, key, value } = await open();
   await button('New register').click();
   await key.fill('outcome');
-  await value.fill('mine');
+  await key.press('Enter');
+  await page.keyboard.type('mine');
+  assert.equal(await value.inputValue(), 'mine');
   await page.route('**/*', (route) => route.abort());
   await button('Save').click();
   await see('Not saved. No node answers.');
@@ -162,9 +173,15 @@ test('A save reports whether it may have happened', async () => {
   assert.equal(await stored('outcome'), null);
 
   await page.route(/\/v1\/registers\/outcome/, (route) => route.fetch().then(() => route.abort()));
+  const release = await hold(page, 'GET');
   await button('Save').click();
   await see('may have happened');
-  await see('It has the value that you sent.');
+  await page.route(/\/v1\/registers\/outcome/, (route) => route.continue());
+  await button('Save').click();
+  await see('perhaps by your earlier save');
+  release();
+  await see('Saved as version');
+  assert.ok(await button('Keep mine').isHidden());
 });
 
 test('After a conflict, a save writes the key and the lifetime in the form', async () => {
@@ -200,18 +217,34 @@ test('After a conflict, a save writes the key and the lifetime in the form', asy
     await page.waitForFunction(() => /^[12]h \d+m$/.test(/** @type {HTMLInputElement} */ (document.getElementById('ttl')).value));
   }
   await api(`sessions/${id}`, 'DELETE');
+
+  await ttl.fill('0m 2s');
+  await button('Save').click();
+  await see('Register taken is gone');
+  assert.deepEqual([await button('Delete').isHidden(), await button('Discard my text').isVisible()], [true, true]);
+  await button('Keep mine').click();
+  assert.equal(await ttl.inputValue(), '0m 2s');
+  const [response] = await Promise.all([page.waitForResponse((got) => got.request().method() === 'PUT'), button('Save').click()]);
+  assert.deepEqual([new URL(response.url()).search, response.ok()], ['?ttl=0m2s', true]);
 });
 
 test('Deleting asks first, and a prefix keeps its spaces', async () => {
   await put('build 1', 'build 2', 'builder/config');
-  const { page, button, see, prefix } = await open();
+  const { page, button, see, prefix } = await open('data/locks');
+  await page.getByRole('link', { name: 'Registers' }).click();
   await prefix.fill('build ');
-  await button('Remove all of these').click();
+  await button('Delete all of these').click();
+  await see('This deletes 2 registers');
+  await page.goBack();
+  await button('Delete them').waitFor({ state: 'detached' });
+  await page.goForward();
+  await button('Delete all of these').click();
   await see('This deletes 2 registers');
   const release = await hold(page, 'DELETE');
   await button('Delete them').click();
   await see('Deleting 2 registers…');
   await button('Close').click();
+  assert.match(await asked(page, 'dismiss', () => page.getByRole('link', { name: 'Locks' }).click()), /deletion of 2 registers/);
   release();
   await see('Deleted registers: 2');
   await button('Close').click();

@@ -151,7 +151,7 @@ test('A prefix is deleted after a confirmation', async () => {
   await Promise.all(['old/1', 'old/2', 'older'].map((key) => command(`set ${key} v`)));
   const { page, errors } = await browser.open(`${cluster.urls[0]}/#data`);
   await page.getByLabel('Keys that begin with').fill('old/');
-  await page.getByRole('button', { name: 'Remove all of these' }).click();
+  await page.getByRole('button', { name: 'Delete all of these' }).click();
   await page.getByRole('button', { name: 'Delete them' }).click();
   await page.getByText('Deleted registers: 2').waitFor();
   await page.getByText('No key begins with this.').waitFor();

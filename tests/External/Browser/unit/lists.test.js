@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { changesBetween, readablePrefixes } from '../../../../src/Paxos.Node/WebUi/lists.js';
+import { isResultOf, remainingMs } from '../../../../src/Paxos.Node/WebUi/store.js';
 import { ttlOf } from '../../../../src/Paxos.Node/WebUi/values.js';
 
 test('A list offers the prefixes that the user may read in it', () => {
@@ -39,4 +40,25 @@ test('A key that only moves between pages is no change', () => {
 
 test('A time to live may be typed as the page shows it', () => {
   assert.deepEqual(['1h 59m', ' 2h ', '60', '1 5', ' Never', ''].map(ttlOf), ['1h59m', '2h', '60', '1 5', '', '']);
+});
+
+test('A deadline that has passed leaves a time to live that a node accepts', () => {
+  assert.deepEqual([-5000, 0, 1, 1000, 1500].map((left) => remainingMs(9000 + left, 9000)), [1000, 1000, 1000, 1000, 1500]);
+});
+
+test('A register is the result of a save only if it has its bytes and its kind of end', () => {
+  const bytes = Uint8Array.of(1, 2);
+  /** @type {[object, string, boolean][]} */
+  const cases = [
+    [{}, '', true],
+    [{ expiresAt: 5, session: 7 }, 'ttl=1h&session=7', true],
+    [{ version: 0 }, '', false],
+    [{ bytes: Uint8Array.of(1) }, '', false],
+    [{ bytes: Uint8Array.of(1, 3) }, '', false],
+    [{}, 'ttl=1h', false],
+    [{ expiresAt: 5 }, '', false],
+    [{ session: 8 }, 'session=7', false],
+  ];
+  for (const [stored, query, expected] of cases)
+    assert.equal(isResultOf({ key: 'a', version: 1, bytes, ...stored }, { bytes, query }), expected);
 });
