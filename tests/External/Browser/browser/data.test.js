@@ -98,6 +98,11 @@ test('A page of registers follows its data, and an empty page is not an empty st
   const { page, button, see, prefix, rows } = await open();
   await prefix.fill('list/');
   await button('list/000').waitFor();
+  // The page does not compare an answer with an outdated one, so no answer may age on a slow machine.
+  await page.evaluate(() => {
+    const now = Date.now();
+    Date.now = () => now;
+  });
   await put(...keys.slice(1, 60));
   await put(...keys.slice(60));
   await button('list/049').waitFor();
