@@ -1,3 +1,4 @@
+/** @import { Operation } from './operation.js' */
 import { Login } from './login.js';
 import { Nodes } from './nodes.js';
 import { authorizationOf, readToken } from './token.js';
@@ -54,8 +55,12 @@ export class App {
 
   login = new Login(this);
 
+  /** The visitor's changes of the cluster. They advance in every view. @type {Operation[]} */
+  operations = [];
+
   constructor() {
     this.nodes = new Nodes(this);
+    this.nodes.follow(() => this.operations.forEach((operation) => operation.advance(this.nodes.cluster, this.nodes.answers)));
   }
 
   /** Undefined: the cluster has no users. */
@@ -133,8 +138,7 @@ export class App {
     if (refusal)
       throw await ApiError.from(refusal);
     const { exile } = this.nodes;
-    const cause = exile ? `${exile.text} Open the page of a member.` : 'No node answers.';
-    throw new ApiError(0, 'unreachable', isChange ? `${cause} Nothing was changed.` : cause);
+    throw new ApiError(0, 'unreachable', exile ? `${exile.text} Open the page of a member.` : 'No node answers.');
   }
 
   /**

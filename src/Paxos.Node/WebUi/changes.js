@@ -4,7 +4,30 @@ import { majorityOf } from './model.js';
 /** @typedef {'add' | 'promote' | 'replace' | 'remove' | 'lead'} Action */
 
 /**
- * Says what a change does to the cluster, before it is made.
+ * Says why the cluster would refuse a change, or why it has no effect. Undefined: the status shows no such reason.
+ * @param {Action} action
+ * @param {string} id The node that is changed.
+ * @param {ClusterModel} cluster
+ */
+export function refusalOf(action, id, cluster) {
+  const member = cluster.members.find((other) => other.id === id);
+  if (action === 'add')
+    return member && `${id} is already a member. Choose another id, or replace ${id} if it has lost its disk.`;
+  if (!member)
+    return `${id} is no longer a member.`;
+  if (action === 'promote')
+    return member.role === 'voter' ? `${id} already has a vote.` : undefined;
+  if (action !== 'lead')
+    return member.role === 'voter' && cluster.voters === 1 ? `${id} is the only voter, so the cluster refuses this.` : undefined;
+  return member.isLeader ? `${id} is already the leader.`
+    : member.role === 'learner' ? `${id} has no vote, so it cannot lead.`
+    : member.state === 'away' ? `${id} is away, so it cannot lead.`
+    : member.state === 'stopped' ? `${id} takes no part, so it cannot lead.`
+    : undefined;
+}
+
+/**
+ * Says what a change does to the cluster, if `refusalOf` has no objection.
  * @param {Action} action
  * @param {string} id The node that is changed.
  * @param {ClusterModel} cluster
@@ -76,8 +99,6 @@ export function freeIdOf(members) {
  * @param {number} up The voters that are up after the change.
  */
 function toleranceOf(cluster, voters, up) {
-  if (voters === 0)
-    return ['It is the only voter, so the cluster refuses this.'];
   return [
     `The cluster goes from ${cluster.voters} to ${voters} voters.`,
     `Now ${marginOf(cluster.voters, cluster.connected)}.`,

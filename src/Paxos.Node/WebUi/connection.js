@@ -15,7 +15,10 @@ export function connectionOf(app) {
     return [!cluster && home.report.failure ? 'No node answers.' : 'Connecting…'];
   if (app.node === location.origin)
     return [hasStopped(status) ? `Node ${status.node} takes no part` : `Connected to node ${status.node}`];
-  return [`${location.host} ${home.status ? 'does not serve' : 'is away'}. The page goes on with `, linkTo(status.node, app.node)];
+  const cause = !home.status ? `${location.host} is away`
+    : hasStopped(home.status) ? `Node ${home.status.node} takes no part`
+    : `${location.host} does not serve`;
+  return [`${cause}. The page goes on with `, linkTo(status.node, app.node)];
 }
 
 /**

@@ -1,3 +1,5 @@
+import { setAddress } from './address.js';
+
 /**
  * Says what the visitor would lose by leaving, in one sentence. Undefined: nothing.
  * @typedef {() => string | undefined} Draft
@@ -31,7 +33,7 @@ export function discardDrafts() {
 }
 
 /**
- * Undoes a change of the address if the visitor wants to stay. It must be the first listener, because it hides the event from the others.
+ * Undoes a change of the address if the visitor wants to stay. It must listen before the views, because it hides the event from them.
  * @param {HashChangeEvent} event
  */
 export function guardAddress(event) {
@@ -39,7 +41,7 @@ export function guardAddress(event) {
     return;
   event.stopImmediatePropagation();
   // After Back, replaceState would overwrite the earlier entry of the history.
-  history.pushState(null, '', event.oldURL);
+  setAddress(event.oldURL, 'pushState');
 }
 
 /** @param {BeforeUnloadEvent} event */

@@ -1,5 +1,6 @@
 /** @import { App } from './app.js' */
 /** @import { User } from './user.js' */
+import { signInAs } from './address.js';
 import { h, update } from './dom.js';
 import { discardDrafts, mayLeave } from './drafts.js';
 import { readToken, storeToken } from './token.js';
@@ -92,6 +93,8 @@ export class Login {
     if (this.user && this.user.name !== user?.name)
       return this.#changeUser(token);
     storeToken(token);
+    if (!this.user)
+      signInAs(user?.name ?? '');
     this.user = user;
     this.#signOut.hidden = token === null || !user;
     update(this.#account, h('span', {}, ...user ? describe(user, token !== null) : []));
@@ -108,8 +111,7 @@ export class Login {
       return false;
     discardDrafts();
     document.body.replaceChildren();
-    // The rest of the hash may name keys.
-    history.replaceState(null, '', location.pathname + location.hash.split(/[/?]/)[0]);
+    signInAs('');
     storeToken(token);
     location.reload();
     return new Promise(() => {});
@@ -167,7 +169,11 @@ export class Login {
  * @param {User} user
  * @param {boolean} hasToken
  */
-function describe({ name, prefixes, isAdmin }, hasToken) {
-  const keys = prefixes.includes('') ? ['all keys'] : prefixes.flatMap((prefix, i) => [i > 0 && ', ', h('code', {}, `${prefix}…`)]);
-  return ['Signed in as ', h('b', {}, name), !hasToken && ' by the browser’s certificate', isAdmin ? '. Administers ' : '. May read ', ...keys];
+function describe({ name, rights }, hasToken) {
+  const keysOf = (/** @type {string[]} */ prefixes) =>
+    prefixes.includes('') ? ['all keys'] : prefixes.flatMap((prefix, i) => [i > 0 && ', ', h('code', {}, `${prefix}…`)]);
+  const sentences = rights.flatMap(({ verb, prefixes }, i) =>
+    [i > 0 ? '; ' : '. ', i > 0 ? verb.toLowerCase() : verb, ' ', ...keysOf(prefixes)]);
+  return ['Signed in as ', h('b', {}, name), !hasToken && ' by the browser’s certificate',
+    ...rights.length > 0 ? sentences : ['. Has no permissions']];
 }

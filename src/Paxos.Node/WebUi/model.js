@@ -40,6 +40,15 @@ export function hasStopped(status) {
 }
 
 /**
+ * Returns true if a node is no member. A member whose data are lost or differ is `refused` too, so the running nodes decide.
+ * @param {Status['state']} state
+ * @param {'listed' | 'unlisted' | 'awaited' | 'silent'} byOthers What the running nodes last said. awaited, silent: none has answered.
+ */
+export function isRemoved(state, byOthers) {
+  return byOthers === 'unlisted' || (byOthers === 'silent' && state === 'refused');
+}
+
+/**
  * Puts together what the nodes say about themselves and each other. Returns null if no node that takes part answers.
  * @param {Map<string, Pick<KnownNode, 'address' | 'status' | 'hasAnswered' | 'missed'>>} nodes
  * @returns {ClusterModel | null}
@@ -164,7 +173,7 @@ export function summaryOf(cluster) {
   return {
     level: 'good',
     title: `Node ${leader} is the leader`,
-    text: voters === 1 ? 'The cluster serves reads and writes. It stops with its only voter.'
+    text: voters === 1 ? 'The cluster serves reads and writes. It has only one voter, so it stops if that node fails.'
       : spare > 0 ? `All ${voters} voters are connected. The cluster serves reads and writes as long as ${needed} of them are.`
       : 'Both voters are connected. The cluster serves reads and writes as long as both are.',
   };

@@ -1,6 +1,6 @@
 /** @import { App } from './app.js' */
 import { Fact, poll } from './knowledge.js';
-import { clusterOf, hasStopped } from './model.js';
+import { clusterOf, hasStopped, isRemoved } from './model.js';
 
 /**
  * The answer of `/v1/status`.
@@ -107,6 +107,11 @@ export class Nodes {
     return this.#all().find((node) => node.status && node.address === this.app.node)?.status;
   }
 
+  /** The current status of each member that answers. */
+  get answers() {
+    return [...this.known.values()].flatMap((node) => node.status ?? []);
+  }
+
   /** The cluster as it is now. Null: no node that takes part answers, and `outage` says why. */
   get cluster() {
     return clusterOf(this.known);
@@ -130,7 +135,7 @@ export class Nodes {
    */
   get exile() {
     const status = this.home.report.last;
-    if (!status || (status.state !== 'refused' && (!this.#hasSeenRunning || this.known.get(status.node) === this.home)))
+    if (!status || !isRemoved(status.state, this.#listingOfHome(status.node)))
       return undefined;
     const others = this.#members.filter(({ id, http }) => http && this.known.get(id) !== this.home);
     const answering = others.filter(({ id }) => this.known.get(id)?.status?.state === 'running');
@@ -152,6 +157,13 @@ export class Nodes {
     if (needsActivity)
       this.#all().forEach((node) => this.#askActivity(node));
     return () => this.#listeners.delete(listener);
+  }
+
+  /** @param {string} id */
+  #listingOfHome(id) {
+    if (this.#hasSeenRunning)
+      return this.known.get(id) === this.home ? 'listed' : 'unlisted';
+    return this.#all().some((node) => node.address && !node.hasAnswered && !node.report.failure) ? 'awaited' : 'silent';
   }
 
   #all() {

@@ -11,8 +11,9 @@ export const names = { lead: 'Make leader', promote: 'Give a vote', replace: 'Re
 /** A change of the members or of the leader, from its request to its outcome. */
 export class Operation {
   /**
+   * unknown: the answer was lost.
    * made: a node has made the change. done: the nodes' status shows it. outdated: the cluster has changed again, or does not answer.
-   * @type {'sending' | 'failed' | 'made' | 'done' | 'outdated'}
+   * @type {'sending' | 'failed' | 'unknown' | 'made' | 'done' | 'outdated'}
    */
   #phase = 'sending';
 
@@ -23,12 +24,17 @@ export class Operation {
 
   #madeAt = '';
 
+  /** The cluster when the visitor confirmed the change. */
+  #before;
+
   /**
    * @param {Action} action
    * @param {string} id
    * @param {string} address Empty: it is not checked.
+   * @param {ClusterModel} before
    */
-  constructor(action, id, address) {
+  constructor(action, id, address, before) {
+    this.#before = before;
     this.action = action;
     this.id = id;
     this.address = address;
@@ -49,13 +55,12 @@ export class Operation {
     const [path, body] = action === 'lead' ? ['/v1/leader', { id }] : ['/v1/members', { action, id, address: address || null }];
     try {
       const answer = await app.api(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
-      this.#epoch = (await answer.json()).epoch;
-      this.#madeAt = new Date().toLocaleTimeString([], { hourCycle: 'h23' });
-      this.#phase = 'made';
+      this.#make((await answer.json()).epoch);
       return undefined;
     } catch (error) {
       const { outcome = 'unknown', message } = /** @type {ApiError} */ (error);
-      this.#fail(`${outcome === 'unknown' ? 'Outcome unknown' : 'Not done'}: ${this.name}. ${message}`);
+      this.#phase = outcome === 'unknown' ? 'unknown' : 'failed';
+      this.#failure = `${outcome === 'unknown' ? 'Outcome unknown' : 'Not done'}: ${this.name}. ${message}`;
       return outcome === 'unknown' ? undefined : message;
     }
   }
@@ -66,15 +71,17 @@ export class Operation {
    * @param {Status[]} answers
    * @returns {Report | undefined}
    */
-  report(cluster, answers) {
+  advance(cluster, answers) {
     if (this.#phase === 'sending')
       return { level: 'waiting', text: `Waiting for the answer: ${this.name}.` };
+    if (this.#phase === 'unknown' && cluster && this.#hasHappened(cluster))
+      this.#make(cluster.epoch);
     if (this.#phase === 'made') {
       const missing = this.#missing(cluster, answers);
       if (missing)
         return { level: 'waiting', text: missing };
     }
-    if (this.#phase === 'failed')
+    if (this.#phase === 'failed' || this.#phase === 'unknown')
       return { level: 'problem', text: this.#failure };
     const holds = this.action === 'lead' ? cluster?.leader === this.id : cluster?.epoch === this.#epoch && cluster.hasQuorum === 'yes';
     if (!holds)
@@ -101,8 +108,9 @@ export class Operation {
     const informed = answers.filter((status) => status.state === 'running' && status.groups[0].configuration.epoch >= this.#epoch);
     if (!cluster || informed.length === 0)
       return joins ? `Not done yet: ${this.name}. No node has reported on it.` : `A node confirmed at ${this.#madeAt}: ${this.name}.`;
-    if (joins && !cluster.members.some((member) => member.id === id)) {
-      this.#fail(`Not done: ${this.name}. ${id} was removed again.`);
+    // Another change has undone this one.
+    if (!this.#isShownIn(cluster)) {
+      this.#phase = 'outdated';
       return undefined;
     }
     if (!informed.some((status) => status.settled))
@@ -113,10 +121,30 @@ export class Operation {
     return undefined;
   }
 
-  /** @param {string} text */
-  #fail(text) {
-    this.#phase = 'failed';
-    this.#failure = text;
+  /** @param {ClusterModel} cluster */
+  #isShownIn(cluster) {
+    const member = cluster.members.find(({ id }) => id === this.id);
+    switch (this.action) {
+      case 'lead': return cluster.leader === this.id;
+      case 'remove': return !member;
+      case 'promote': return member?.role === 'voter';
+      default: return member !== undefined;
+    }
+  }
+
+  /** @param {ClusterModel} cluster */
+  #hasHappened(cluster) {
+    const isUpIn = (/** @type {ClusterModel} */ { members }) => members.some(({ id, state }) => id === this.id && state === 'up');
+    // A replacement keeps the id. It shows as a node that has begun to take part.
+    return this.#isShownIn(cluster) && (this.action === 'lead' || cluster.epoch > this.#before.epoch)
+      && (this.action !== 'replace' || (isUpIn(cluster) && !isUpIn(this.#before)));
+  }
+
+  /** @param {number} epoch */
+  #make(epoch) {
+    this.#epoch = epoch;
+    this.#madeAt = new Date().toLocaleTimeString([], { hourCycle: 'h23' });
+    this.#phase = 'made';
   }
 }
 

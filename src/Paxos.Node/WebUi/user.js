@@ -3,6 +3,7 @@
  * @typedef {object} User
  * @property {string} name
  * @property {string[]} prefixes The prefixes that the user may list, in order. `['']`: all keys.
+ * @property {{ verb: string, prefixes: string[] }[]} rights The strongest first. Each lists only what no stronger one covers.
  * @property {boolean} isAdmin The user administers the whole cluster.
  */
 
@@ -14,9 +15,24 @@
 export function userOf({ user }) {
   if (!user)
     return undefined;
-  const all = [...new Set([...user.read, ...user.write, ...user.admin].map(prefixOf))].sort();
-  const prefixes = all.filter((prefix) => !all.some((other) => other !== prefix && prefix.startsWith(other)));
-  return { name: user.name, prefixes, isAdmin: user.admin.includes('') };
+  const { name, read, write, admin } = user;
+  const rights = [
+    { verb: 'Administers', prefixes: prefixesOf(admin) },
+    { verb: 'May read and write', prefixes: prefixesOf(write, admin) },
+    { verb: 'May read', prefixes: prefixesOf(read, [...write, ...admin]) },
+  ].filter(({ prefixes }) => prefixes.length > 0);
+  return { name, prefixes: prefixesOf([...read, ...write, ...admin]), rights, isAdmin: admin.includes('') };
+}
+
+/**
+ * Returns the prefixes that no other one covers, in order.
+ * @param {string[]} permissions
+ * @param {string[]} [stronger]
+ */
+function prefixesOf(permissions, stronger = []) {
+  const all = [...new Set(permissions.map(prefixOf))].sort();
+  return all.filter((prefix) => ![...all.filter((other) => other !== prefix), ...stronger.map(prefixOf)]
+    .some((other) => prefix.startsWith(other)));
 }
 
 /**

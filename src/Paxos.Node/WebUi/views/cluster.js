@@ -41,24 +41,28 @@ function outageOf(app) {
  */
 function viewOf(cluster, app) {
   const { level, title: heading, text } = summaryOf(cluster);
+  const now = Date.now();
   return h('div', { class: 'stack' },
     h('div', { class: `summary ${level}`, role: 'status' }, h('h1', {}, heading), h('p', {}, text)),
     exileOf(app),
     h('div', { class: 'columns' },
       h('section', { class: 'panel map' }, h('h2', {}, 'Who hears whom'), mapOf(cluster), cutsText(cluster)),
       h('div', { class: 'stack' },
-        h('section', { class: 'panel' }, h('h2', {}, 'Nodes'), membersTable(cluster, app)),
+        h('section', { class: 'panel' }, h('h2', {}, 'Nodes'), membersTable(cluster, app, now)),
         h('section', { class: 'panel' },
           h('h2', {}, 'Groups'),
           h('p', { class: 'muted' }, 'A group is a part of the data, with its own log and its own leader. So several nodes may lead at the same time. '
             + 'The leader at the top of the page leads the group default.'),
           groupsTable(cluster)))),
-    ...app.nodes.exile ? [] : activityOf(app));
+    ...app.nodes.exile ? [] : activityOf(app, now));
 }
 
-/** @param {App} app */
-function activityOf(app) {
-  const points = sumOf([...app.nodes.known.values()].map((node) => node.activity.last?.samples ?? []), Date.now());
+/**
+ * @param {App} app
+ * @param {number} now
+ */
+function activityOf(app, now) {
+  const points = sumOf([...app.nodes.known.values()].map((node) => node.activity.last?.samples ?? []), now);
   return [
     h('div', { class: 'halves' },
       h('section', { class: 'panel' }, chart('Calls', 'per second', 'calls per second', points, [
@@ -120,10 +124,13 @@ function cutsText(cluster) {
 /**
  * @param {ClusterModel} cluster
  * @param {App} app
+ * @param {number} now
  */
-function membersTable(cluster, app) {
+function membersTable(cluster, app, now) {
   const rows = cluster.members.map((member) => {
-    const last = app.nodes.known.get(member.id)?.activity.current?.samples.at(-1);
+    const samples = app.nodes.known.get(member.id)?.activity.current?.samples;
+    // The node's share of the chart's newest point.
+    const last = samples && sumOf([samples], now).at(-1);
     const isHere = member.state === 'up' || member.state === 'stopped';
     const hears = cluster.hearing.filter((pair) => pair.from === member.id && pair.hears).map((pair) => pair.to);
     const isUnknown = cluster.hearing.some((pair) => pair.from === member.id && pair.hears === null);

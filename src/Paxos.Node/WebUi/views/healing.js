@@ -4,10 +4,11 @@ import { h, update } from '../dom.js';
 /**
  * Builds the panel of self-healing. It is hidden while no node has self-healing on.
  * @param {App} app
- * @returns {{ element: HTMLElement, show: (leader: string | null) => void }}
+ * @returns {{ element: HTMLElement, show: (leader: string | null, mayChange: boolean) => void }}
  */
 export function healingPanel(app) {
   let isPaused = false;
+  let isSending = false;
   const report = h('div');
   const problem = h('p', { class: 'problem', role: 'alert' });
   const button = h('button', { onclick: toggle });
@@ -15,19 +16,23 @@ export function healingPanel(app) {
   element.hidden = true;
 
   async function toggle() {
-    button.disabled = true;
+    button.disabled = isSending = true;
     problem.textContent = '';
     try {
       await app.api('/v1/healing', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ paused: !isPaused }) });
     } catch (error) {
       problem.textContent = /** @type {Error} */ (error).message;
     }
-    button.disabled = false;
+    button.disabled = isSending = false;
   }
 
-  /** @param {string | null} leader Only the leader knows why a change was refused. */
-  function show(leader) {
-    const answers = [...app.nodes.known.values()].flatMap((node) => node.status?.healing ? node.status : []);
+  /**
+   * @param {string | null} leader Only the leader knows why a change was refused.
+   * @param {boolean} mayChange
+   */
+  function show(leader, mayChange) {
+    button.disabled = isSending || !mayChange;
+    const answers = app.nodes.answers.filter((status) => status.healing);
     const status = answers.find((answer) => answer.node === leader) ?? answers.at(0);
     element.hidden = !status;
     if (!status?.healing)

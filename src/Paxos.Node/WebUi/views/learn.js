@@ -1,6 +1,7 @@
 /** @import { App } from '../app.js' */
 /** @import { Lesson } from './learn/lessons.js' */
 /** @import { Animation, Message, Picture, Place } from './learn/run.js' */
+import { setAddress } from '../address.js';
 import { ApiError } from '../app.js';
 import { h } from '../dom.js';
 import { actionsOnConnection, actionsOnMessage, actionsOnNode, valueForm } from './learn/actions.js';
@@ -187,8 +188,7 @@ class Learn {
    * @param {string} text
    */
   #play(text, { mode } = this.#place) {
-    // The key says that the request may be repeated at another node. It changes nothing.
-    return this.#get(mode, '/v1/scenarios', { method: 'POST', body: text, headers: { 'Idempotency-Key': 'play' } });
+    return this.#get(mode, '/v1/scenarios', { method: 'POST', body: text });
   }
 
   /**
@@ -257,7 +257,7 @@ class Learn {
     const whole = textUntil(runs, runs.map((run) => run.last));
     const own = this.#branch !== undefined && whole.startsWith(`${this.#branch}\n`) ? whole.slice(this.#branch.length + 1).split('\n') : [];
     const place = own.length > 0 ? { ...this.#place, own, shown: player.at } : { ...this.#place, own, at: player.at };
-    history.replaceState(null, '', writePlace(place));
+    setAddress(writePlace(place));
   }
 
   /**

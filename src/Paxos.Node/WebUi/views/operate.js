@@ -1,16 +1,14 @@
 /** @import { App } from '../app.js' */
 /** @import { Action } from '../changes.js' */
-import { commandOf, effectOf, freeIdOf, joinCommandOf } from '../changes.js';
+import { commandOf, effectOf, freeIdOf, joinCommandOf, refusalOf } from '../changes.js';
 import { exileOf } from '../connection.js';
 import { h, update } from '../dom.js';
+import { protect } from '../drafts.js';
 import { stateOf, summaryOf, unknownState } from '../model.js';
 import { Operation, names } from '../operation.js';
 import { healingPanel } from './healing.js';
 
 export const title = 'Operate';
-
-/** They outlive the view, so that a visitor who comes back sees their outcomes. @type {Operation[]} */
-let operations = [];
 
 /**
  * Builds the view.
@@ -45,6 +43,18 @@ export function mount(root, app) {
   /** The open confirmation. @type {{ dialog: HTMLDialogElement, show: () => void } | undefined} */
   let question;
 
+  /** The form's text when its Add was sent. */
+  let sent = '';
+  const typed = () => `${id.value.trim()} ${address.value.trim()}`.trim();
+  const unprotect = protect(() => ['', sent].includes(typed()) ? undefined : 'The node that you typed is not added yet.');
+
+  /** Says why this page cannot change the cluster at all. */
+  function obstacle() {
+    if (app.user && !app.user.isAdmin)
+      return `Only an admin of all keys may change the cluster, and ${app.user.name} is not one.`;
+    return app.nodes.exile?.text;
+  }
+
   function showJoin() {
     const members = app.nodes.cluster?.members ?? [];
     id.placeholder = freeIdOf(members);
@@ -75,9 +85,11 @@ export function mount(root, app) {
 
     function showQuestion() {
       const { cluster } = app.nodes;
+      const refusal = obstacle() ?? (cluster ? refusalOf(action, node, cluster) : `${unknownState}.`);
+      const sentences = cluster && !refusal ? effectOf(action, node, cluster) : [refusal];
       if (!isSending)
-        update(effect, h('div', {}, ...(cluster ? effectOf(action, node, cluster) : [`${unknownState}.`]).map((text) => h('p', {}, text))));
-      confirm.disabled = isSending || !cluster;
+        update(effect, h('div', {}, ...sentences.map((text) => h('p', {}, text))));
+      confirm.disabled = isSending || refusal !== undefined;
       confirm.textContent = isSending ? 'Please wait…' : names[action];
       // A request that is on its way cannot be taken back.
       cancel.textContent = isSending ? 'Close' : 'Cancel';
@@ -86,16 +98,23 @@ export function mount(root, app) {
     /** @param {Event} e */
     async function send(e) {
       e.preventDefault();
-      const operation = new Operation(action, node, at);
-      operations = [...operations.filter((other) => other.isPending), operation];
+      const { cluster } = app.nodes;
+      if (!cluster)
+        return;
+      const operation = new Operation(action, node, at, cluster);
+      app.operations = [...app.operations.filter((other) => other.isPending), operation];
+      if (action === 'add')
+        sent = typed();
       isSending = true;
       problem.textContent = '';
       show();
       const refusal = await operation.send(app);
       isSending = false;
+      if (refusal && action === 'add')
+        sent = '';
       if (refusal && dialog.open) {
-        problem.textContent = refusal;
-        operations = operations.filter((other) => other !== operation);
+        problem.textContent = `Not done. ${refusal}`;
+        app.operations = app.operations.filter((other) => other !== operation);
       } else {
         dialog.close();
       }
@@ -127,17 +146,16 @@ export function mount(root, app) {
       add))));
 
   function show() {
-    const { cluster, outage, exile } = app.nodes;
-    const mayChange = cluster !== null && !exile;
+    const { cluster, outage, exile, answers } = app.nodes;
+    const mayChange = cluster !== null && !obstacle();
     const { title: heading, text } = cluster ? summaryOf(cluster) : { title: unknownState, text: outage || 'No node has answered yet.' };
     update(summary, h('p', { id: 'state' }, `${heading}. ${text}`));
-    update(notice, h('div', { hidden: !exile }, exileOf(app)));
-    const answers = [...app.nodes.known.values()].flatMap((node) => node.status ?? []);
-    update(outcomes, h('div', { role: 'status', id: 'outcomes' }, ...operations
-      .flatMap((operation) => operation.report(cluster, answers) ?? [])
+    update(notice, h('div', { hidden: !obstacle() }, exile ? exileOf(app) : h('p', { class: 'summary warn' }, obstacle())));
+    update(outcomes, h('div', { role: 'status', id: 'outcomes' }, ...app.operations
+      .flatMap((operation) => operation.advance(cluster, answers) ?? [])
       .map((report) => h('p', { class: report.level }, report.text))));
     showJoin();
-    healing.show(cluster?.leader ?? null);
+    healing.show(cluster?.leader ?? null, mayChange);
     if (question?.dialog.open)
       question.show();
     add.disabled = !mayChange;
@@ -158,6 +176,7 @@ export function mount(root, app) {
   const stop = app.nodes.follow(show);
   return () => {
     stop();
+    unprotect();
     question?.dialog.close();
   };
 }

@@ -1,3 +1,5 @@
+import { setAddress } from '../address.js';
+
 /** Returns the query in the hash. It holds a list's prefix and page, so that a reload keeps them. */
 export const place = () => new URLSearchParams(location.hash.replace(/^[^?]*/, ''));
 
@@ -12,5 +14,5 @@ export function keepPlace(parameters) {
     values.forEach((value) => query.append(name, value));
   }
   const part = location.hash.split(/[/?]/)[1] ?? '';
-  history.replaceState(null, '', `#data/${part}${query.size > 0 ? `?${query}` : ''}`);
+  setAddress(`#data/${part}${query.size > 0 ? `?${query}` : ''}`);
 }

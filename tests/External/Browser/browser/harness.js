@@ -153,7 +153,7 @@ export async function startNodes() {
     processes[id] = await start(['node', '--id', id, '--members', members, '--http', http, '--data', data, ...options], '');
   }
 
-  /** Returns what `paxos status --json` prints of each node that answers. */
+  /** Returns the status of each node that answers. */
   async function statuses() {
     const ask = async (/** @type {string} */ id) => (await fetch(`${urlOf(id)}/v1/status`, { signal: AbortSignal.timeout(1000) })).json();
     /** @type {import('../../../../src/Paxos.Node/WebUi/nodes.js').Status[]} */

@@ -108,8 +108,13 @@ test('A token that cannot be sent is a wrong token, also if it is already stored
 test('A user sees their name and prefixes, and leaves nothing behind after signing out', async () => {
   const { page } = await open();
   await signIn(page, tokens.shop);
-  await page.getByText('Signed in as shop. May read shop/…').waitFor();
+  await page.getByText('Signed in as shop. May read and write shop/…').waitFor();
   await page.getByRole('cell', { name: 'hot' }).waitFor();
+  await page.goto(`${url}/#data/registers?prefix=shop/t`);
+  await page.getByRole('link', { name: 'Operate' }).click();
+  await page.getByText('Only an admin of all keys may change the cluster').waitFor();
+  await page.locator('[data-action=remove]:disabled').waitFor();
+  assert.match(await page.getByRole('link', { name: 'Data' }).getAttribute('href') ?? '', /prefix=shop/);
   await page.getByRole('link', { name: 'Cluster' }).click();
   await page.getByText('You need the permission to read everything.').waitFor();
 
@@ -128,6 +133,24 @@ test('A user sees their name and prefixes, and leaves nothing behind after signi
   await signIn(page, tokens.bank);
   await page.getByRole('cell', { name: 'gold' }).waitFor();
   assert.doesNotMatch(await page.content() + page.url(), /shop|unsaved/);
+  for (const view of ['cluster', 'operate', 'data']) {
+    await page.goBack();
+    await page.locator(`.view.${view}`).waitFor();
+    assert.equal(page.url(), `${url}/#${view}`);
+  }
+
+  // A reload with a refused token ends the sign-in too, but a pasted address stays.
+  await page.goto(`${url}/#data/registers?prefix=bank/v`);
+  await page.waitForFunction(() => history.state !== null);
+  await page.evaluate(() => sessionStorage.setItem('token', 'removed'));
+  await page.reload();
+  await page.getByLabel('Token').waitFor();
+  await page.goto(`${url}/#data/registers?prefix=shop/t`);
+  await signIn(page, tokens.shop);
+  await page.getByRole('cell', { name: 'hot' }).waitFor();
+  assert.match(page.url(), /prefix=shop/);
+  await page.goBack();
+  await page.waitForURL(`${url}/#data`);
   await page.close();
 });
 

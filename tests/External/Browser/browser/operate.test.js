@@ -44,16 +44,26 @@ test('A refusal is shown although the dialog was closed and the view was left', 
   assert.match(await outcome('Not done: remove a.').innerText(), /stranger/);
 });
 
-test('The outcome is unknown if the answer to a request that arrived is lost', async () => {
+test('The outcome of a request without an answer is unknown until the status shows the change', async () => {
   const id = await page.locator('[data-action=lead]').first().getAttribute('data-id') ?? '';
-  await page.route('**/v1/leader', async (route) => {
-    await route.fetch();
-    await route.abort();
-  }, { times: 1 });
+  await page.route('**/v1/leader', (route) => route.abort(), { times: 1 });
   await open('lead', id);
   await confirm();
   await outcome(`Outcome unknown: make ${id} the leader.`).waitFor();
-  await state(`Node ${id} is the leader`);
+  await page.request.post(`${nodes.urlOf('c')}/v1/leader`, { data: { id } });
+  await outcome(`Node ${id} is the leader now.`).waitFor();
+});
+
+test('A member cannot be added again, and its typed id is not lost without a question', async () => {
+  await page.locator('#new-id').fill('b');
+  await page.getByRole('button', { name: 'Add…' }).click();
+  await page.getByText('b is already a member.').waitFor();
+  assert.ok(await page.getByRole('button', { name: 'Add', exact: true }).isDisabled());
+  await cancel();
+  const asked = page.waitForEvent('dialog').then((dialog) => dialog.dismiss());
+  await page.getByRole('link', { name: 'Cluster' }).click();
+  await asked;
+  await page.locator('#new-id').fill('');
 });
 
 test('A success goes when it no longer holds, and a confirmation counts the voters that are up', async () => {

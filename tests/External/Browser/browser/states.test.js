@@ -1,4 +1,5 @@
 /** @import { Page } from 'playwright-core' */
+/** @import { Status } from '../../../../src/Paxos.Node/WebUi/nodes.js' */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { eventually, paxos, startBrowser, startNodes } from './harness.js';
@@ -72,12 +73,20 @@ const states = [
   },
 ];
 
+/** @returns {Promise<Status[]>} What `paxos status` prints of each node that answers. */
+async function printedStatuses() {
+  // The command fails if no node answers, but still prints its result.
+  const printed = await paxos('status', '--json', '--endpoints', [...'abc'].map(nodes.urlOf).join(',')).catch((error) => error.stdout);
+  return JSON.parse(printed).flatMap((/** @type {{ status?: Status }} */ { status }) => status ?? []);
+}
+
 /**
  * Returns the leader on which the running nodes agree, after a check that they are in the state.
  * @param {typeof states[number]} state
+ * @param {Status[]} statuses
  */
-async function leaderIn({ up, voters }) {
-  const running = (await nodes.statuses()).filter((status) => status.state === 'running');
+function leaderIn({ up, voters }, statuses) {
+  const running = statuses.filter((status) => status.state === 'running');
   assert.equal(running.map((status) => status.node).join(''), up);
   const leader = running[0]?.groups[0].leader ?? null;
   for (const { groups: [group] } of running) {
@@ -90,11 +99,11 @@ async function leaderIn({ up, voters }) {
 /**
  * @param {typeof states[number]} state
  * @param {string} view
+ * @param {string | null} leader
  */
-async function compare(state, view) {
+async function compare(state, view, leader) {
   const { up, voters, header, isRemoved = false } = state;
   const { page } = views[view];
-  const leader = await leaderIn(state);
   const texts = (/** @type {string} */ selector) => page.locator(selector).allTextContents();
   assert.match((await texts('#connection'))[0], header);
   const text = await page.locator('main').innerText();
@@ -117,12 +126,17 @@ async function compare(state, view) {
 }
 
 for (const state of states) {
-  test(`Each view agrees with the nodes' status: ${state.name}`, async () => {
+  test(`Each view agrees with paxos status: ${state.name}`, async () => {
     await state.enter();
-    for (const [view, { page, errors }] of Object.entries(views)) {
-      await eventually(() => compare(state, view));
+    // The command waits for a frozen node, so it runs only after the nodes have reached the state.
+    await eventually(async () => void leaderIn(state, await nodes.statuses()));
+    await eventually(async () => {
+      const leader = leaderIn(state, await printedStatuses());
+      for (const view of Object.keys(views))
+        await compare(state, view, leader);
+    });
+    for (const { page, errors } of Object.values(views))
       assert.deepEqual(errors.filter((error) => !/Failed to load resource|CORS policy/.test(error)), [], page.url());
-    }
   });
 }
 

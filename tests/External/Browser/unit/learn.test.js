@@ -122,6 +122,8 @@ for (const width of [330, 800]) {
       const layout = layOut(width, count, 124);
       const ways = layout.centers.flatMap((_, from) => layout.centers.map((_, to) => onTheWay(layout, from, to, .42)));
       const boxes = spread(layout, ways.map((point) => ({ ...point, width: 70, height: 20 })));
+      const own = spread(layout, layout.centers.map((_, i) => ({ ...onTheWay(layout, i, i, .42), width: 70, height: 20, isOwn: true })));
+      assert.ok(own.every((box) => layout.centers.every((center) => overlap(box, { ...center, ...layout.card }) === 0)));
       const names = layout.centers.map(({ x, y }) => ({ x, y: y - 50, width: layout.card.width, height: 24 }));
       boxes.forEach((box, i) => {
         assert.ok([...names, ...boxes.slice(i + 1)].every((other) => overlap(box, other) === 0), JSON.stringify(box));

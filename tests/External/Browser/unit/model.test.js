@@ -1,8 +1,9 @@
 /** @import { Status } from '../../../../src/Paxos.Node/WebUi/nodes.js' */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { effectOf } from '../../../../src/Paxos.Node/WebUi/changes.js';
-import { clusterOf, cutsOf, hearingProblemsOf, summaryOf } from '../../../../src/Paxos.Node/WebUi/model.js';
+import { effectOf, refusalOf } from '../../../../src/Paxos.Node/WebUi/changes.js';
+import { clusterOf, cutsOf, hearingProblemsOf, isRemoved, summaryOf } from '../../../../src/Paxos.Node/WebUi/model.js';
+import { Operation } from '../../../../src/Paxos.Node/WebUi/operation.js';
 
 const ids = ['a', 'b', 'c'];
 
@@ -166,4 +167,61 @@ test('The effect of a change counts the voters that are up', () => {
   ];
   for (const [action, id, options, expected] of rows)
     assert.match(effectOf(action, id, cluster(options)).join(' '), expected);
+});
+
+test('A change that the cluster would refuse says why', () => {
+  /** @type {[Parameters<typeof refusalOf>[0], string, Parameters<typeof nodesOf>[0], RegExp][]} */
+  const rows = [
+    ['add', 'b', {}, /already a member/],
+    ['remove', 'd', {}, /no longer a member/],
+    ['lead', 'd', {}, /no longer a member/],
+    ['lead', 'c', { up: ['a', 'b'] }, /is away/],
+    ['lead', 'a', {}, /already the leader/],
+    ['lead', 'c', { learners: ['c'] }, /no vote/],
+    ['promote', 'c', {}, /already has a vote/],
+    ['remove', 'a', { learners: ['b', 'c'] }, /only voter/],
+    ['replace', 'a', { learners: ['b', 'c'] }, /only voter/],
+    ['remove', 'b', { learners: ['b', 'c'] }, /^$/],
+    ['replace', 'c', { up: ['a', 'b'] }, /^$/],
+    ['add', 'd', {}, /^$/],
+    ['lead', 'b', {}, /^$/],
+  ];
+  for (const [action, id, options, expected] of rows)
+    assert.match(refusalOf(action, id, cluster(options)) ?? '', expected, `${action} ${id}`);
+});
+
+test('A refused node is not removed while the running nodes list it', () => {
+  const listings = /** @type {const} */ (['listed', 'unlisted', 'awaited', 'silent']);
+  assert.deepEqual(listings.map((listing) => isRemoved('refused', listing)), [false, true, false, true]);
+  assert.deepEqual(listings.map((listing) => isRemoved('running', listing)), [false, true, false, false]);
+});
+
+/**
+ * Returns what an operation says about a settled cluster with these members.
+ * @param {Operation} operation
+ * @param {number} epoch
+ * @param {string} members
+ */
+function reportIn(operation, epoch, members) {
+  const status = { .../** @type {Status} */ (nodesOf().get('a')?.status), settled: true };
+  status.groups[0].configuration.epoch = epoch;
+  const model = cluster();
+  return operation.advance({ ...model, epoch, members: model.members.filter(({ id }) => members.includes(id)) }, [status])?.text ?? '';
+}
+
+test('An unknown outcome resolves when the status shows the change', async () => {
+  for (const [action, members] of /** @type {const} */ ([['remove', 'ab'], ['replace', 'abc']])) {
+    const operation = new Operation(action, 'c', '', cluster({ up: ['a', 'b'] }));
+    await operation.send({ api: () => Promise.reject(new Error('Lost.')) });
+    assert.match(reportIn(operation, 1, 'abc'), /^Outcome unknown/);
+    assert.equal(reportIn(operation, 2, members), `Done: ${action} c.`);
+  }
+});
+
+test('A change that a later one has undone is not reported', async () => {
+  for (const [action, members] of /** @type {const} */ ([['remove', 'abc'], ['add', 'ab']])) {
+    const operation = new Operation(action, 'c', '', cluster());
+    await operation.send({ api: async () => Response.json({ epoch: 2 }) });
+    assert.equal(reportIn(operation, 3, members), '');
+  }
 });

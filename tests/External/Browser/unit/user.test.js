@@ -18,7 +18,20 @@ test('Permissions become the prefixes that a user may list', () => {
     [[''], ['shop'], [], [''], false],
     [[], [], [''], [''], true],
   ];
-  for (const [read, write, admin, prefixes, isAdmin] of table)
-    assert.deepEqual(userOf({ user: { name: 'ann', read, write, admin } }), { name: 'ann', prefixes, isAdmin });
+  for (const [read, write, admin, prefixes, isAdmin] of table) {
+    const user = userOf({ user: { name: 'ann', read, write, admin } });
+    assert.deepEqual([user?.name, user?.prefixes, user?.isAdmin], ['ann', prefixes, isAdmin]);
+  }
   assert.equal(userOf({}), undefined);
+});
+
+test('A prefix is named with the strongest right that covers it', () => {
+  /** @type {[read: string[], write: string[], admin: string[], rights: string[]][]} */
+  const table = [
+    [[], [], [], []],
+    [['shop'], ['shop'], [], ['May read and write shop/']],
+    [['shop'], ['shop/tea', 'app/x'], ['app'], ['Administers app/', 'May read and write shop/tea/', 'May read shop/']],
+  ];
+  for (const [read, write, admin, rights] of table)
+    assert.deepEqual(userOf({ user: { name: 'ann', read, write, admin } })?.rights.map((one) => `${one.verb} ${one.prefixes}`), rights);
 });

@@ -110,13 +110,14 @@ export function namesOf(arrows, width) {
 function drawArrow(run, { message, hasEnded, isLost, x1, y1, x2, y2 }) {
   const title = svg('title', {}, `${message.text}, from ${message.from} to ${message.to}${hasEnded ? isLost ? ', lost' : '' : ', on its way'}`);
   const tone = run.toneOf(message.ballot);
-  if (message.from === message.to)
-    return svg('path', { class: `arrow own ${tone}`, d: `M${x1} ${y1} C${x1 + 16} ${y1}, ${x1 + 16} ${y2}, ${x1} ${y2}` }, title);
+  const cross = (/** @type {number} */ x) => hasEnded && isLost && svg('text', { class: 'mark down', x, y: y2 + 5 }, '✗');
+  if (message.from === message.to) {
+    return svg('g', { class: `arrow own ${tone}${hasEnded && isLost ? ' lost' : ''}` }, title,
+      svg('path', { d: `M${x1} ${y1} C${x1 + 16} ${y1}, ${x1 + 16} ${y2}, ${x1} ${y2}` }), cross(x1 + 12));
+  }
   const angle = Math.atan2(y2 - y1, x2 - x1);
   const tip = [x2 - Math.cos(angle) * 4, y2 - Math.sin(angle) * 4];
   return svg('g', { class: `arrow ${tone}${hasEnded && isLost ? ' lost' : hasEnded ? '' : ' open'}` }, title,
     svg('line', { x1, y1, x2: tip[0], y2: tip[1] }),
-    hasEnded && isLost
-      ? svg('text', { class: 'mark down', x: x2, y: y2 + 5 }, '✗')
-      : svg('path', { class: 'tip', d: `M0 0 L-8 -4 L-8 4 Z`, transform: `translate(${x2} ${y2}) rotate(${angle * 180 / Math.PI})` }));
+    cross(x2) || svg('path', { class: 'tip', d: `M0 0 L-8 -4 L-8 4 Z`, transform: `translate(${x2} ${y2}) rotate(${angle * 180 / Math.PI})` }));
 }

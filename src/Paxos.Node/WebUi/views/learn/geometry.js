@@ -104,7 +104,7 @@ export function overlap(a, b) {
 /**
  * Moves each message to the nearest place on the stage at which it covers no name and no earlier message. If the stage is full, it stays.
  * @param {Layout} layout
- * @param {Box[]} messages
+ * @param {(Box & { isOwn?: boolean })[]} messages isOwn: a node sends it to itself. It covers no part of a card.
  * @returns {Box[]}
  */
 export function spread(layout, messages) {
@@ -113,10 +113,11 @@ export function spread(layout, messages) {
   return messages.map((wanted) => {
     let [best, lowest] = [wanted, Infinity];
     const box = { ...wanted };
+    const forbidden = wanted.isOwn ? [...taken, ...cards] : taken;
     for (box.y = box.height / 2; box.y <= layout.height - box.height / 2; box.y += grid) {
       for (box.x = box.width / 2; box.x <= layout.width - box.width / 2; box.x += grid) {
         const distance = Math.hypot(box.x - wanted.x, box.y - wanted.y);
-        if (distance >= lowest || taken.some((other) => overlap(box, other) > 0))
+        if (distance >= lowest || forbidden.some((other) => overlap(box, other) > 0))
           continue;
         const cost = distance + detour * cards.reduce((sum, card) => sum + overlap(box, card), 0) / (box.width * box.height);
         if (cost < lowest)

@@ -131,7 +131,7 @@ export class Stage {
     const messages = [...this.run.scenes[at].inFlight.values()];
     const elements = messages.map((message) => this.#messageFor(message));
     const places = spread(this.#layout, elements.map(({ offsetWidth, offsetHeight }, i) =>
-      ({ ...this.#pointOf(messages[i], half), width: offsetWidth + 2, height: offsetHeight + 2 })));
+      ({ ...this.#pointOf(messages[i], half), width: offsetWidth + 2, height: offsetHeight + 2, isOwn: messages[i].from === messages[i].to })));
     return new Map(messages.map((message, i) => [message, places[i]]));
   }
 
