@@ -19,7 +19,7 @@ jobs:
           - name: quick
             steps: audit first-tier lint runner alerts format structure recorded-bugs protocol models simulators released-examples
           - name: specs
-            steps: actors coordination hosting testkit testkit-cluster dotnet-11 zookeeper quick-specs-on-raft main-specs-on-sql
+            steps: actors coordination hosting testkit testkit-cluster repeated-seed zookeeper quick-specs-on-raft main-specs-on-sql
           - name: processes
             steps: node security generated-clients zookeeper-clients web-ui
           - name: apps

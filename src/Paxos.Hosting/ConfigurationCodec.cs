@@ -61,11 +61,8 @@ internal static class ConfigurationCodec
             Measure(root, pathLength: 0, ref settings, ref characters);
             if (settings > MaxSettings || characters > MaxPathCharacters)
                 throw new InvalidDataException($"A document may have {MaxSettings} settings, and {MaxPathCharacters} path characters.");
-            if (first is JsonTokenType.StartObject or JsonTokenType.StartArray or JsonTokenType.String)
+            if (first is JsonTokenType.StartObject or JsonTokenType.StartArray or JsonTokenType.String or JsonTokenType.Null)
                 return new(new JsonSettings().Parse(text), [.. ArraysIn(root, "")]);
-            // Before .NET 10, the provider reads it as an empty string.
-            if (first is JsonTokenType.Null)
-                return new([new("", null)], []);
         }
         catch (JsonException) when (first is not (JsonTokenType.StartObject or JsonTokenType.StartArray))
         {

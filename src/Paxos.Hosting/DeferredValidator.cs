@@ -1,23 +1,27 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
+// The host skips its own validation only for a validator with the obsolete interface.
+#pragma warning disable SYSLIB0066
+
 namespace Paxos.Hosting;
 
-/// <summary>Skips <c>ValidateOnStart</c> before the first load, because the host validates before it calls any hosted service.</summary>
-internal sealed class DeferredValidator(IServiceProvider services, EarlyOptions early) : IStartupValidator
+/// <summary>Moves <c>ValidateOnStart</c> behind the first load, because the host validates before it calls any hosted service.</summary>
+internal sealed class DeferredValidator : IStartupValidator
 {
-    public static void AddTo(IServiceCollection services)
+    public static void AddTo(IServiceCollection services) => services.AddSingleton<IStartupValidator, DeferredValidator>();
+
+    /// <summary>Runs the validators that the host has skipped.</summary>
+    public static async Task ValidateAsync(IServiceProvider services, CancellationToken ct)
     {
-        // This registers the validator of .NET, so a later ValidateOnStart does not add it after ours.
-        services.AddOptions<NoOptions>().ValidateOnStart();
-        services.AddTransient<IStartupValidator, DeferredValidator>();
+        foreach (var validator in services.GetServices<IStartupValidator>().Where(each => each is not IAsyncStartupValidator))
+            validator.Validate();
+        foreach (var validator in services.GetServices<IAsyncStartupValidator>())
+            await validator.ValidateAsync(ct).ConfigureAwait(false);
     }
 
     public void Validate()
     {
-        if (early.IsLoaded)
-            services.GetServices<IStartupValidator>().Last(validator => validator is not DeferredValidator).Validate();
+        // The registers are not loaded yet.
     }
-
-    private sealed class NoOptions;
 }

@@ -53,7 +53,7 @@ internal sealed partial class FirstLoad : IHealthCheck
             var change = (changed = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             var why = sources.FindAll(source => !source.IsLoaded) is [var first, ..] unloaded
                 ? $"{Awaited(unloaded)} {(isOverdue ? first.Failure ?? WhyUnavailable(paxos) : null)}".TrimEnd()
-                : WhyInvalid(services, createServices);
+                : await WhyInvalidAsync(services, createServices, ct).ConfigureAwait(false);
             if (why is null)
                 break;
             if (why != missing)
@@ -74,13 +74,12 @@ internal sealed partial class FirstLoad : IHealthCheck
         LogLoaded(log);
     }
 
-    private static string? WhyInvalid(IServiceProvider services, Action createServices)
+    private static async Task<string?> WhyInvalidAsync(IServiceProvider services, Action createServices, CancellationToken ct)
     {
         var early = services.GetRequiredService<EarlyOptions>();
-        early.OnLoaded();
         try
         {
-            services.GetRequiredService<IStartupValidator>().Validate();
+            await DeferredValidator.ValidateAsync(services, ct).ConfigureAwait(false);
             createServices();
             return null;
         }

@@ -41,7 +41,7 @@ internal sealed class LoadedOptionsFactory<T>(
         using var read = ConfigurationRead.Begin();
         try
         {
-            return fallback.Create(new OptionsFactory<T>(setups, laterSetups, validations), name, read);
+            return fallback.Create(new OptionsFactory<T>(setups, laterSetups, validations.Select(Awaited.Of)), name, read);
         }
         catch (Exception e)
         {
@@ -57,15 +57,20 @@ internal sealed class LoadedOptionsFactory<T>(
                 cache.TryRemove(name);
         }
     }
+
+    /// <summary>Waits for an asynchronous validator. .NET runs one only with its own factory, and never at a reload.</summary>
+    private sealed class Awaited(IAsyncValidateOptions<T> validator) : IValidateOptions<T>
+    {
+        public static IValidateOptions<T> Of(IValidateOptions<T> any) => any is IAsyncValidateOptions<T> slow ? new Awaited(slow) : any;
+
+        public ValidateOptionsResult Validate(string? name, T options) => validator.ValidateAsync(name, options).GetAwaiter().GetResult();
+    }
 }
 
-/// <summary>Knows whether the first load is over, and which exceptions come from options.</summary>
+/// <summary>Knows which exceptions come from options.</summary>
 internal sealed class EarlyOptions
 {
     private readonly ConditionalWeakTable<Exception, object?> failures = [];
-    private volatile bool isLoaded;
-
-    public bool IsLoaded => isLoaded;
 
     public void OnFailure(Exception failure)
     {
@@ -75,6 +80,4 @@ internal sealed class EarlyOptions
 
     /// <summary>Returns true if the binding or the validation of options has thrown the exception, or its cause.</summary>
     public bool HasCaused(Exception? e) => e is not null && (failures.TryGetValue(e, out _) || HasCaused(e.InnerException));
-
-    public void OnLoaded() => isLoaded = true;
 }

@@ -1,11 +1,11 @@
 # Builds an image with the CLI paxos. Run this in the root of the repository:
 #   docker build -f docs/operations/deploy/Dockerfile -t paxos .
 # docs/operations/production.md shows how to start a node with it.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 COPY . /source
 RUN dotnet publish /source/src/Paxos.Node -c Release --self-contained -o /app
 
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0
 COPY --from=build /app /app
 RUN install -d -o $APP_UID -m 700 /data
 USER $APP_UID

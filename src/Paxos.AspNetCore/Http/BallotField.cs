@@ -24,7 +24,6 @@ internal readonly record struct BallotField
         public override void Write(Utf8JsonWriter writer, BallotField value, JsonSerializerOptions options) =>
             JsonSerializer.Serialize(writer, value.Value!, TypeIn(options));
 
-        private static JsonTypeInfo<BallotDocument> TypeIn(JsonSerializerOptions options) =>
-            (JsonTypeInfo<BallotDocument>)options.GetTypeInfo(typeof(BallotDocument));
+        private static JsonTypeInfo<BallotDocument> TypeIn(JsonSerializerOptions options) => options.GetTypeInfo<BallotDocument>();
     }
 }

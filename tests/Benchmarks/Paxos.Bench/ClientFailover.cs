@@ -86,7 +86,7 @@ internal sealed class ClientFailover(IPaxos client)
             catch (PaxosException e)
             {
                 Interlocked.Increment(ref e is OutcomeUnknownException ? ref unknown : ref refused);
-                await Console.Error.WriteLineAsync($"{kind}: {e.Message}");
+                await Console.Error.WriteLineAsync($"{kind}: {e.Message}", CancellationToken.None);
             }
         }
     }

@@ -64,7 +64,7 @@ def checks(work):
 
     def app(host: str) -> str:
         paxos('users', 'add', 'shop', '--read', 'lamp', '--save', work / f'{host}.token')
-        return run('dotnet', work / 'app/bin/Debug/net10.0/app.dll', host, shop, env={**env, **api.mount_account()})
+        return run('dotnet', work / 'app/bin/Debug/net11.0/app.dll', host, shop, env={**env, **api.mount_account()})
 
     founders = [f'paxos-{number}' for number in range(pods.set['replicas'])]
     found()

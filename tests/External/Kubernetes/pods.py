@@ -9,7 +9,7 @@ from pathlib import Path
 
 from commands import run
 
-PROGRAM = Path('src/Paxos.Node/bin/Debug/net10.0').resolve()
+PROGRAM = Path('src/Paxos.Node/bin/Debug/net11.0').resolve()
 DOCKERFILE = Path('docs/operations/deploy/Dockerfile').read_text()
 IPV4, IPV6 = '10.9.0.', 'fd09::'
 

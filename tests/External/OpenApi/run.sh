@@ -12,7 +12,7 @@ url=http://127.0.0.1:$((port + 1))
 
 work=$(mktemp -d)
 cd "$work"
-"$root/src/Paxos.Node/bin/Debug/net10.0/paxos" node --id a --members "a=127.0.0.1:$port" --http "$url" --bootstrap --data data >node.log &
+"$root/src/Paxos.Node/bin/Debug/net11.0/paxos" node --id a --members "a=127.0.0.1:$port" --http "$url" --bootstrap --data data >node.log &
 node=$!
 trap 'kill "$node"; wait "$node"; rm -rf "$work"' EXIT
 curl --noproxy '*' -sf --retry 120 --retry-delay 1 --retry-all-errors "$url/health/ready" || { cat node.log; exit 1; }
@@ -26,7 +26,7 @@ cat >app/app.csproj <<END
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
   <ItemGroup>

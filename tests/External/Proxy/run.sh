@@ -6,4 +6,4 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 [[ -n ${PAXOS:-} ]] || dotnet build src/Paxos.Node --nologo -v q
 PYTHONPATH=tests/External PYTHONDONTWRITEBYTECODE=1 python3 tests/External/Proxy/repeats.py \
-  "${PAXOS:-src/Paxos.Node/bin/Debug/net10.0/paxos}" "${NGINX:-/usr/sbin/nginx}" "${PORT:-22400}"
+  "${PAXOS:-src/Paxos.Node/bin/Debug/net11.0/paxos}" "${NGINX:-/usr/sbin/nginx}" "${PORT:-22400}"

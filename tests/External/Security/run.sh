@@ -11,7 +11,7 @@ if [[ -n ${PAXOS:-} ]]; then
   read -ra paxos <<<"$PAXOS"
 else
   dotnet build --nologo -v q src/Paxos.Node >&2
-  paxos=(src/Paxos.Node/bin/Debug/net10.0/paxos)
+  paxos=(src/Paxos.Node/bin/Debug/net11.0/paxos)
 fi
 # The floods open more connections than the usual limit permits.
 ulimit -n "$(ulimit -Hn)" 2>/dev/null || true

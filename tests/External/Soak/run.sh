@@ -19,7 +19,7 @@ if [[ -n ${PAXOS:-} ]]; then
   read -ra paxos <<<"$PAXOS"
 else
   dotnet build --nologo -v q src/Paxos.Node || fail "The build failed."
-  paxos=(src/Paxos.Node/bin/Debug/net10.0/paxos)
+  paxos=(src/Paxos.Node/bin/Debug/net11.0/paxos)
 fi
 command -v "${paxos[0]}" >/dev/null || fail "PAXOS is '${paxos[0]}', which is not a program."
 export PYTHONPATH=tests/External:tests/External/ZooKeeper

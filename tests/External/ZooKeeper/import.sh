@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 export BASE=${BASE:-13180} CLEAN=1h CLEAN_MS=3600000
-paxos=${PAXOS:-../../../src/Paxos.Node/bin/Debug/net10.0/paxos}
+paxos=${PAXOS:-../../../src/Paxos.Node/bin/Debug/net11.0/paxos}
 out=$(mktemp -d)
 data=${TMPDIR:-/tmp}/zk-reference-$((BASE + 400))/1/data
 http=http://127.0.0.1:$((BASE + 201)),http://127.0.0.1:$((BASE + 202)),http://127.0.0.1:$((BASE + 203))

@@ -12,7 +12,7 @@
 set -euo pipefail
 BASE=${BASE:-13180} CLEAN=${CLEAN:-60s}
 here=$(cd "$(dirname "$0")" && pwd)
-PAXOS=${PAXOS:-$here/../../../src/Paxos.Node/bin/Debug/net10.0/paxos}
+PAXOS=${PAXOS:-$here/../../../src/Paxos.Node/bin/Debug/net11.0/paxos}
 dir=${TMPDIR:-/tmp}/zk-nodes-$BASE
 
 addresses() {

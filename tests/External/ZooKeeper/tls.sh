@@ -2,7 +2,7 @@
 # Starts a node that serves ZooKeeper's clients with TLS, and runs kazoo and Java's zkCli against it, with certificates of `paxos certificates`.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-PAXOS=${PAXOS:-$here/../../../src/Paxos.Node/bin/Debug/net10.0/paxos} BASE=${BASE:-13180}
+PAXOS=${PAXOS:-$here/../../../src/Paxos.Node/bin/Debug/net11.0/paxos} BASE=${BASE:-13180}
 export ZK=127.0.0.1:$((BASE + 1)) TLS
 TLS=$(mktemp -d)
 end() {

@@ -120,7 +120,7 @@ public sealed class ClusterSpec
     public Task No_deposit_is_lost_with_fresh_seeds(bool isByRole) =>
         VirtualTime.RunAsync(FreshSeeds.Of(count: 20), () => ExploreBankAsync(isByRole));
 
-    // .ci/dotnet-11 runs it twice with one file, to compare two processes.
+    // .ci/repeated-seed runs it twice with one file, to compare two processes.
     [Fact]
     [Trait("Tier", "ci")]
     public async Task A_seed_repeats_its_run()

@@ -233,7 +233,7 @@ public sealed class DataDirectoryTests : IDisposable
     private static List<string> Seen(string version)
     {
         var lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Apache", version, "nodes.json"));
-        var nodes = lines.Select(line => JsonDocument.Parse(line).RootElement).ToDictionary(node => node.GetProperty("path").GetString()!);
+        var nodes = lines.Select(line => JsonElement.Parse(line)).ToDictionary(node => node.GetProperty("path").GetString()!);
         var ephemerals = nodes.Keys.Where(path => nodes[path].GetProperty("owner").GetInt64() != 0).ToList();
         return
         [

@@ -27,7 +27,7 @@ filter='FullyQualifiedName~The_actors_as_they_are_compile'
 for start in "${@:-}"; do filter+="|(FullyQualifiedName~A_mistake_for_the_campaign${start:+&DisplayName~$start})"; done
 PAXOS_ACTORS_BUGS=$work dotnet test tests/Unit/Paxos.Verification.Tests --no-build --filter "$filter" >"$work/log" 2>&1 \
   || { cat "$work/log"; fail "The assemblies with the seeded bugs did not compile."; }
-cp -R src/Paxos.Node/bin/Debug/net10.0 "$work/paxos" || fail "The CLI is not built."
+cp -R src/Paxos.Node/bin/Debug/net11.0 "$work/paxos" || fail "The CLI is not built."
 
 # Sets "violation" to the line of the lowest seed that fails, if there is one. Fails and sets "problem" if the campaign gives no verdict.
 campaign() { # BUG SEED RUNS

@@ -54,7 +54,7 @@ run() { # BUG PROJECT FILTER
 }
 
 for project in $projects; do
-  cp -R "$project/bin/Debug/net10.0" "$work/${project##*/}" || fail "$project is not built."
+  cp -R "$project/bin/Debug/net11.0" "$work/${project##*/}" || fail "$project is not built."
   specs=$(awk -v project="$project" '$1 == project { print $2 }' "$work/specs" | sort -u)
   result=$(run right "$project" "$(awk '{ print "FullyQualifiedName~." $0 }' <<<"$specs" | paste -sd '|' -)")
   [ "$result" = passed ] || { cat "$work/right/log"; fail "The specs must pass without seeded bugs, but the result was: $result."; }

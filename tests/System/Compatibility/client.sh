@@ -19,7 +19,7 @@ if [ $# = 2 ] || ! cmp -s "$source" "$folder/built"; then
   cat >"$folder/client.csproj" <<PROJECT
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <RollForward>Major</RollForward>
     <ImplicitUsings>enable</ImplicitUsings>
     <Nullable>enable</Nullable>

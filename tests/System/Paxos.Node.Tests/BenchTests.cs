@@ -35,7 +35,7 @@ public sealed class BenchTests : TwoServers
     {
         var run = await RunAsync("--rate", "100", "--clients", "2", "--total", "20", "--json");
 
-        var result = JsonDocument.Parse(run.Output).RootElement;
+        var result = JsonElement.Parse(run.Output);
         Assert.Equal(0, run.ExitCode);
         // The last operation was due 190 ms after the first one.
         Assert.InRange(result.GetProperty("opsPerSecond").GetDouble(), 1, 106);
@@ -60,7 +60,7 @@ public sealed class BenchTests : TwoServers
     {
         var run = await RunAsync("--op", op, "--clients", "1", "--total", "20", "--keys", "7", "--json");
 
-        var result = JsonDocument.Parse(run.Output).RootElement;
+        var result = JsonElement.Parse(run.Output);
         Assert.Equal((op, 20, 0), (result.GetProperty("op").GetString(), result.GetProperty("total").GetInt32(), result.GetProperty("failed").GetInt32()));
         Assert.Equal(7, First.Writes.Count);
         Assert.Equal(Enumerable.Repeat(consistency, 40), First.Reads);
@@ -72,7 +72,7 @@ public sealed class BenchTests : TwoServers
         Second.Failure = new OutcomeUnknownException("it may be chosen");
         var unknown = await RunAsync("--clients", "2", "--total", "20");
         Second.Failure = new NotAppliedException(NotAppliedReason.Overloaded, "too many");
-        var refused = JsonDocument.Parse((await RunAsync("--clients", "2", "--total", "20", "--json")).Output).RootElement;
+        var refused = JsonElement.Parse((await RunAsync("--clients", "2", "--total", "20", "--json")).Output);
 
         Assert.Equal(1, unknown.ExitCode);
         Assert.Matches(@"FAILED (\d+) of 20 \(0 certainly not done, \1 unknown\)", unknown.Output);
@@ -197,7 +197,7 @@ public sealed class BenchTests : TwoServers
 
     private static (int Count, int Events, int Missed, int Breaks, int Resets) WatchOf(CommandLineRun run)
     {
-        var watch = JsonDocument.Parse(run.Output).RootElement.GetProperty("watch");
+        var watch = JsonElement.Parse(run.Output).GetProperty("watch");
         int Number(string name) => watch.GetProperty(name).GetInt32();
         return (Number("count"), Number("events"), Number("missed"), Number("breaks"), Number("resets"));
     }

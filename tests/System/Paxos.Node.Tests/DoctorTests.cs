@@ -31,7 +31,7 @@ public sealed class DoctorTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(Data, "identity"), "");
         var damaged = await CommandLineRun.Of("doctor", Data, "--json");
         Assert.Equal(1, damaged.ExitCode);
-        var report = JsonDocument.Parse(damaged.Output).RootElement;
+        var report = JsonElement.Parse(damaged.Output);
         Assert.Equal("shop", report.GetProperty("cluster").GetString());
         Assert.Equal("raft", report.GetProperty("groups")[0].GetProperty("protocol").GetString());
         Assert.Contains("identity is missing or damaged", report.GetProperty("problems")[0].GetProperty("problem").GetString());

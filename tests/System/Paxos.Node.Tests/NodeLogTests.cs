@@ -19,14 +19,14 @@ public sealed class NodeLogTests
     [Fact]
     public void JSON_has_one_object_a_line_with_the_whole_exception()
     {
-        var error = JsonDocument.Parse(Written(NodeLog.Json, log => log.Write(Failure))).RootElement;
+        var error = JsonElement.Parse(Written(NodeLog.Json, log => log.Write(Failure)));
         Assert.Equal(["time", "level", "message", "source", "exception"], error.EnumerateObject().Select(field => field.Name));
         Assert.Equal(Failure.Timestamp.ToUniversalTime(), error.GetProperty("time").GetDateTime());
         Assert.Equal("error", error.GetProperty("level").GetString());
         Assert.Equal("It failed.\nTwice.", error.GetProperty("message").GetString());
         Assert.Equal(typeof(NodeLogTests).FullName, error.GetProperty("source").GetString());
         Assert.Equal(Failure.Cause.ToString(), error.GetProperty("exception").GetString());
-        var warning = JsonDocument.Parse(Written(NodeLog.Json, log => log.Warn("1 voter"))).RootElement;
+        var warning = JsonElement.Parse(Written(NodeLog.Json, log => log.Warn("1 voter")));
         Assert.Equal(("warning", "1 voter"), (warning.GetProperty("level").GetString(), warning.GetProperty("message").GetString()));
     }
 

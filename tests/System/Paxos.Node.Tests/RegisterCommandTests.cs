@@ -97,8 +97,8 @@ public sealed class RegisterCommandTests : TwoServers
         await ExpectAsync(0, null, "set", "color", "blue");
         await First.WriteAsync("bytes", new byte[] { 0xFF });
 
-        var read = JsonDocument.Parse((await RunAsync("get", "bytes", "--json")).Output).RootElement;
-        var lost = JsonDocument.Parse((await RunAsync("cas", "color", "9", "red", "--json")).Output).RootElement;
+        var read = JsonElement.Parse((await RunAsync("get", "bytes", "--json")).Output);
+        var lost = JsonElement.Parse((await RunAsync("cas", "color", "9", "red", "--json")).Output);
 
         Assert.Equal((2, "/w=="), (read.GetProperty("version").GetInt32(), read.GetProperty("value").GetString()));
         Assert.Equal((false, 1), (lost.GetProperty("done").GetBoolean(), lost.GetProperty("version").GetInt32()));

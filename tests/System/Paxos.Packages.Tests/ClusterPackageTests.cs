@@ -36,7 +36,7 @@ public sealed class ClusterPackageTests(Packages packages)
     private async Task RunAsync(string xunit)
     {
         var (app, tests) = await WriteProjectsAsync(xunit);
-        var output = Path.Combine(tests, "bin", "Debug", "net10.0");
+        var output = Path.Combine(tests, "bin", "Debug", "net11.0");
         string[] publish = ["publish", "-c", "Debug", "-o", Path.Combine(app, "bin", "published")];
         await packages.RunAsync(app, publish);
         var before = (Digests(Path.Combine(app, "bin")), Digests(FolderOfAkka(app)));
@@ -100,7 +100,7 @@ public sealed class ClusterPackageTests(Packages packages)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
               </PropertyGroup>
               <ItemGroup>{references}</ItemGroup>

@@ -200,7 +200,7 @@ public sealed class PackageTests(Packages packages)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
               </PropertyGroup>
               <ItemGroup>
                 <Compile Include="Program.fs" />
@@ -244,7 +244,7 @@ public sealed class PackageTests(Packages packages)
         await File.WriteAllTextAsync(Path.Combine(folder, "lamp.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <OutDir>out</OutDir>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>

@@ -67,7 +67,7 @@ public sealed class VisibleTypesTests(Packages packages)
         var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, $"visible-{name}")).FullName;
         await File.WriteAllTextAsync(Path.Combine(folder, "app.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
               <ItemGroup>{string.Concat(references)}</ItemGroup>
             </Project>
             """);

@@ -15,9 +15,7 @@ internal sealed class PoolQueue
 
     private PoolQueue()
     {
-        // .NET 11 calls this method ExecuteDirectly.
-        execute = (typeof(Task).GetMethod("ExecuteDirectly", Any) ?? Method(typeof(Task), "ExecuteFromThreadPool"))
-            .CreateDelegate<Action<Task, Thread?>>();
+        execute = Method(typeof(Task), "ExecuteDirectly").CreateDelegate<Action<Task, Thread?>>();
         var pool = Field(typeof(ThreadPool), "s_workQueue").GetValue(null)!;
         var locals = Method(pool.GetType(), "GetOrCreateThreadLocals").Invoke(pool, null)!;
         var queue = Field(locals.GetType(), "workStealingQueue").GetValue(locals)!;

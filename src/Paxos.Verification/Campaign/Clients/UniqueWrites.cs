@@ -66,7 +66,8 @@ internal sealed class UniqueWrites(World world)
 
     private static async Task<bool> IsPendingAsync(Client client, Task call, TimeSpan after)
     {
-        await Task.WhenAny(call, Task.Delay(after, client.Process.Clock));
+        await call.WaitAsync(after, client.Process.Clock).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return !call.IsCompleted;
     }
 

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { chromium } from 'playwright-core';
 
 /** The program, as `dotnet build` creates it. run.sh may name another one. */
-export const program = process.env.PAXOS ?? fileURLToPath(new URL('../../../../src/Paxos.Node/bin/Debug/net10.0/paxos', import.meta.url));
+export const program = process.env.PAXOS ?? fileURLToPath(new URL('../../../../src/Paxos.Node/bin/Debug/net11.0/paxos', import.meta.url));
 
 /** Long enough for a busy machine. No test waits for so long if all is well. */
 export const patienceMs = 120_000;

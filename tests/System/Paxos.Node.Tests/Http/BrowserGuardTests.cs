@@ -162,7 +162,7 @@ public sealed class BrowserGuardTests : IAsyncLifetime, IDisposable
     {
         using var response = await SendAsync(method, path, headers);
         Assert.Equal((status, "application/problem+json"), ((int)response.StatusCode, response.Content.Headers.ContentType?.MediaType));
-        var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement;
+        var problem = JsonElement.Parse(await response.Content.ReadAsStringAsync());
         Assert.Equal((status, $"urn:paxos:problem:{type}"), (problem.GetProperty("status").GetInt32(), problem.GetProperty("type").GetString()));
         Assert.Contains(says, problem.GetProperty("detail").GetString());
     }

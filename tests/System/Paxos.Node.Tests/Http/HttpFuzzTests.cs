@@ -92,7 +92,7 @@ public sealed class HttpFuzzTests : IAsyncLifetime
         {
             await stream.WriteAsync(request);
             var reading = stream.ReadAtLeastAsync(head, 12, throwOnEndOfStream: false).AsTask();
-            if (!isWhole && await Task.WhenAny(reading, Task.Delay(Hesitation)) != reading)
+            if (!isWhole && await Record.ExceptionAsync(() => reading.WaitAsync(Hesitation)) is TimeoutException)
                 socket.Client.Shutdown(SocketShutdown.Send);
             return Encoding.ASCII.GetString(head, 0, await reading.WaitAsync(Patience));
         }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Paxos.Actors.Exceptions;
@@ -230,7 +229,7 @@ public sealed class RegisterHttpTests : RegisterServer
     }
 
     private static void AssertJson(string expected, JsonElement actual) =>
-        Assert.True(JsonElement.DeepEquals(JsonDocument.Parse(expected).RootElement, actual), actual.ToString());
+        Assert.True(JsonElement.DeepEquals(JsonElement.Parse(expected), actual), actual.ToString());
 
     private async Task<HttpResponseMessage> PutAsync(string key, byte[] value, bool chunked)
     {

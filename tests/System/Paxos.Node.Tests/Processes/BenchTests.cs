@@ -26,7 +26,7 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
         var run = await RunAsync([.. Operation(op, keys: 10), "--over", over, "--clients", "4", "--total", "40", "--json"]);
 
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
-        var result = JsonDocument.Parse(run.Output).RootElement;
+        var result = JsonElement.Parse(run.Output);
         Assert.Equal((op, 40, 0), (result.GetProperty("op").GetString(), result.GetProperty("total").GetInt32(), result.GetProperty("failed").GetInt32()));
     }
 
@@ -42,7 +42,7 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
             [.. Operation(op, keys: 4), "--over", over, "--clients", "4", "--total", "40", "--watches", "6", "--json"]);
 
         Assert.True(run.ExitCode == 0, run.Output + run.Error);
-        var watch = JsonDocument.Parse(run.Output).RootElement.GetProperty("watch");
+        var watch = JsonElement.Parse(run.Output).GetProperty("watch");
         Assert.Equal((6, 0), (watch.GetProperty("count").GetInt32(), watch.GetProperty("missed").GetInt32()));
         var came = watch.GetProperty("events").GetInt32();
         if (events is null)
@@ -116,7 +116,7 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
         var run = await CommandLineRun.Of("get", "--prefix", "bench/", "--json", "--endpoints", cluster.Nodes.Endpoints);
         Assert.True(run.ExitCode == 0, run.Error);
         return run.Output.Trim().Split('\n')
-            .SelectMany(page => JsonDocument.Parse(page).RootElement.GetProperty("items").EnumerateArray())
+            .SelectMany(page => JsonElement.Parse(page).GetProperty("items").EnumerateArray())
             .ToDictionary(item => item.GetProperty("key").GetString()!, item => item.GetProperty("version").GetUInt64());
     }
 

@@ -85,7 +85,7 @@ public sealed class DeploymentTests : IDisposable
         await node.WaitForLineAsync("\"message\":\"ready: serves ");
         await ProcessCluster.RunAsync($"http://127.0.0.1:{ports[1]}", "set", "lamp", "on");
         Assert.Equal(0, await node.SignalAsync("TERM"));
-        Assert.All(node.Printed.Split('\n'), line => Assert.NotEqual("", JsonDocument.Parse(line).RootElement.GetProperty("message").GetString()));
+        Assert.All(node.Printed.Split('\n'), line => Assert.NotEqual("", JsonElement.Parse(line).GetProperty("message").GetString()));
     }
 
     private static async Task<string> ReceiveAsync(Socket systemd, NodeProcess node)

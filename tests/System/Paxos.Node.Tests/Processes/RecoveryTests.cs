@@ -52,7 +52,7 @@ public sealed class RecoveryTests(CalmCluster cluster) : IClassFixture<CalmClust
 
     // With their versions.
     private async Task<string> ItemsAsync() =>
-        JsonDocument.Parse(await ReadAsync("get", "--prefix", "recovery/", "--json")).RootElement.GetProperty("items").GetRawText();
+        JsonElement.Parse(await ReadAsync("get", "--prefix", "recovery/", "--json")).GetProperty("items").GetRawText();
 
     private Task<string> ReadAsync(params string[] command) => ProcessCluster.RunAsync(cluster.Endpoint("c"), command);
 }

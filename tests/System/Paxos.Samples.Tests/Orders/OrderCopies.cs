@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net.Http.Json;
 using Paxos.Samples.Orders;
 
 namespace Paxos.Samples.Tests.Orders;
