@@ -10,7 +10,7 @@ public sealed class SnappyTests
 
     [Theory]
     [InlineData("7FFFFFFF", "A compressed block has 2147483647 bytes.")]
-    [InlineData("00000005" + "FFFFFFFF07", "A compressed block has 2147483647 bytes.")]
+    [InlineData("00000005" + "FFFFFFFF07", Damaged)]
     [InlineData("00000009" + "01", Damaged)]
     [InlineData("00000000", Damaged)]
     // A literal that is too short, one that is too long, and a copy from before the beginning.

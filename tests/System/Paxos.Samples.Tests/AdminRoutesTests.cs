@@ -23,6 +23,7 @@ public sealed class AdminRoutesTests
     [InlineData("cached group", true)]
     [InlineData("anonymous group", false)]
     [InlineData("anonymous group with attribute", false)]
+    [InlineData("implicit middleware", true)]
     [InlineData("no middleware", false)]
     public async Task A_stranger_is_refused_after_an_operator_was_served(string variant, bool isRefusedByMiddleware)
     {
@@ -39,9 +40,11 @@ public sealed class AdminRoutesTests
             .AddPolicy("operators", policy => policy.RequireAssertion(
                 context => ++checks > 0 && ((HttpContext)context.Resource!).Request.Headers.ContainsKey(Proof)));
         await using var app = builder.Build();
-        // The middleware that the framework adds by itself runs before this routing, so it sees no endpoint.
         app.UseRouting();
-        if (variant is not "no middleware")
+        // Without this mark, the framework adds the middleware by itself.
+        if (variant is "no middleware")
+            ((IApplicationBuilder)app).Properties["__AuthorizationMiddlewareSet"] = true;
+        else if (variant is not "implicit middleware")
             app.UseAuthorization();
         app.Use((context, next) => ++passed > 0 ? next(context) : Task.CompletedTask).UseResponseCaching().UseOutputCache();
         var group = app.MapGroup("");

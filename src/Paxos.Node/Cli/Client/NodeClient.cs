@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -242,6 +243,8 @@ internal sealed class NodeClient : IDisposable
         var reason = e.InnerException?.Message ?? e.Message;
         if (e is not HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError })
             return reason;
+        // SslStream wraps the exception of the certificate's check.
+        reason = (e.InnerException?.InnerException as AuthenticationException)?.Message ?? reason;
         var hint = reason.Contains("--authority", StringComparison.Ordinal)
             ? ""
             : " Check that the node serves HTTPS, and that --authority names its authority.";

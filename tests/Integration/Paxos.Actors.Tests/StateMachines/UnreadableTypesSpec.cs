@@ -14,7 +14,6 @@ namespace Paxos.Actors.Tests;
 public sealed class UnreadableTypesSpec
 {
     [Theory]
-    [InlineData(typeof(Box<IReadOnlySet<string>>), "Box.Item,", "HashSet")]
     [InlineData(typeof(Box<ReadOnlyCollection<string>>), "Box.Item,", "List")]
     [InlineData(typeof(Box<ConcurrentBag<int>>), "Box.Item,", "List")]
     [InlineData(typeof(Box<FrozenSet<string>>), "Box.Item,", "HashSet")]
@@ -39,13 +38,14 @@ public sealed class UnreadableTypesSpec
     [InlineData(typeof(Box<IReadOnlyDictionary<Guid, ImmutableArray<DayOfWeek>>>))]
     [InlineData(typeof(Box<ISet<KeyValuePair<string, byte[]>>>))]
     [InlineData(typeof(Box<ImmutableSortedDictionary<string, JsonElement>>))]
+    [InlineData(typeof(Box<IReadOnlySet<string>>))]
     [InlineData(typeof(Tree))]
     public void A_readable_type_has_no_problem(Type type) => Assert.Empty(new ReadCheck(JsonSerializerOptions.Default).Problems(type));
 
     [Fact]
     public void A_machine_with_an_unreadable_member_is_refused_at_the_registration()
     {
-        Assert.Contains("IReadOnlySet", Refusal<IReadOnlySet<string>, int, int>(), StringComparison.Ordinal);
+        Assert.Contains("FrozenSet", Refusal<FrozenSet<string>, int, int>(), StringComparison.Ordinal);
         Assert.Contains("'jobId'", Refusal<int, Job, int>(), StringComparison.Ordinal);
         Assert.Contains("'items'", Refusal<int, int, Basket>(), StringComparison.Ordinal);
         Assert.Contains("JsonElement", Refusal<int, int, object>(), StringComparison.Ordinal);
@@ -79,9 +79,9 @@ public sealed class UnreadableTypesSpec
     [JsonDerivedType(typeof(Polygon), "polygon")]
     private abstract record Shape;
 
-    private sealed record Polygon(IReadOnlySet<int> Corners) : Shape;
+    private sealed record Polygon(FrozenSet<int> Corners) : Shape;
 
-    private sealed record Tree(List<Tree> Children, [property: JsonIgnore] IReadOnlySet<int>? Cache)
+    private sealed record Tree(List<Tree> Children, [property: JsonIgnore] FrozenSet<int>? Cache)
     {
         public ReadOnlyCollection<Tree> Computed => Children.AsReadOnly();
     }
