@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests the web page: its types, its functions, and the page itself in Chromium with real nodes. Build src/Paxos.Node first.
-# usage: run.sh [FILE...]     only these tests, for example browser/page.test.js
+# usage: run.sh [FILE...]     only these tests, for example browser/page.test.js. The slow browser/*.night.js run only by name
 # Needs Node.js. Installs the packages in package-lock.json and Debian's Chromium. The last line is "N passed, N failed".
 set -uo pipefail
 cd "$(dirname "$0")"

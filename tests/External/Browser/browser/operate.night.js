@@ -104,6 +104,8 @@ test('A replacement is done only when it has settled', async () => {
 test('Without a quorum, the refusal of the node is shown, and no dead node gets the change', async () => {
   await nodes.kill('a', 'b');
   await state('The cluster does not serve');
+  // The page notices the loss before node c does, which would refuse for another reason while it still leads.
+  await eventually(async () => assert.deepEqual((await nodes.statuses()).flatMap(({ groups }) => groups.flatMap(({ leader }) => leader ?? [])), []));
   /** @type {string[]} */
   const sent = [];
   page.on('request', (request) => request.method() === 'POST' && sent.push(request.url()));
