@@ -12,7 +12,6 @@ namespace Paxos.Conventions.Tests;
 public sealed partial class LinkTests
 {
     private const string IndexPage = "docs/README.md";
-    private const string ForwardingPage = "docs/security.md";
 
     // This file names the pages of an old commit.
     private const string ReleasedApps = "tests/System/Paxos.Packages.Tests/ReleasedApps.cs";
@@ -49,7 +48,6 @@ public sealed partial class LinkTests
         select $"{file}: {page}");
 
     [Theory]
-    [InlineData(ForwardingPage, "operations/security.md")]
     [InlineData("docs/operations/security.md", "paxos.insecure")]
     [InlineData("docs/operations/upgrade.md", "assumed-settings")]
     [InlineData("docs/operations/upgrade.md", "newer log rules")]
@@ -62,7 +60,7 @@ public sealed partial class LinkTests
     [Fact]
     public void The_index_links_to_every_page_of_the_manual()
     {
-        var linked = Links(Read(IndexPage)).Select(url => Target(IndexPage, url)).Append(IndexPage).Append(ForwardingPage);
+        var linked = Links(Read(IndexPage)).Select(url => Target(IndexPage, url)).Append(IndexPage);
 
         AssertNone(Pages().Where(page => page.StartsWith("docs/", StringComparison.Ordinal)).Except(linked));
     }
