@@ -65,16 +65,20 @@ public sealed class PostgresSetupsSpec : IDisposable
         await Eventually.HoldsAsync(() => Ask(holder) is int next && next != first, () => string.Join(' ', node.Notices));
     }
 
-    [PostgresTheory]
-    [InlineData(ProviderName.PostgreSQL15)]
-    [InlineData("Npgsql")]
-    public async Task A_node_starts_with_the_multiplexing_of_the_apps_connection_string(string provider)
+    [PostgresFact]
+    public async Task A_keyword_that_the_driver_lacks_is_named_at_the_start()
     {
-        await using var node = await AppNode.StartAsync(directory["a"], AppNode.Sql(provider, $"{Connection};multiplexing=true"));
+        var settings = AppNode.Sql(ProviderName.PostgreSQL15, $"{Connection};multiplexing=true");
 
-        Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
-        Assert.Equal("yes yes yes yes yes", node.Answers);
+        var refusal = await Assert.ThrowsAsync<PaxosConfigurationException>(() => AppNode.StartAsync(directory["a"], settings));
+
+        Assert.Contains("multiplexing", refusal.Message);
     }
+
+    // An app may bring Npgsql 10, which has that keyword.
+    [Fact]
+    public void A_connection_outside_the_pool_does_not_multiplex() =>
+        Assert.Equal("host=db;pooling=false", OwnPool.Unpooled("Host=db;Multiplexing=true").ConnectionString, ignoreCase: true);
 
     [PostgresFact]
     public async Task A_refused_start_does_not_choose_the_table()
