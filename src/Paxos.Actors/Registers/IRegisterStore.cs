@@ -189,7 +189,7 @@ public interface IRegisterStore
 
     /// <summary>Opens a session, which this process renews until it is disposed. Its keys are deleted when it ends.</summary>
     /// <param name="timeout">
-    /// 1 second to 1 day. If the process is lost, the session ends after this time. Outside the cluster, use at least 10 seconds.
+    /// 1 second to 1 day. If the process is lost, the session ends after this time. With 4 seconds or more, it survives a failover.
     /// </param>
     Task<IRegisterSession> OpenSessionAsync(TimeSpan timeout, CancellationToken ct = default);
 }

@@ -83,8 +83,7 @@ public interface IStateMachineClient<TCommand, TResult>
     /// process keeps the session alive until it is disposed. If the process is lost, the session ends after its timeout.
     /// </summary>
     /// <param name="timeout">
-    /// 1 second to 1 day, in log time. An app that is not a member needs some time to find another member when it loses one
-    /// (<c>paxos.client.silent-after</c>), so its timeout should be at least 10 seconds.
+    /// 1 second to 1 day, in log time. With 4 seconds or more, the session survives a failover, also in an app that is not a member.
     /// </param>
     /// <exception cref="ArgumentException">The members host no machine of this name.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
