@@ -4,6 +4,7 @@ using System.Text;
 using LinqToDB;
 using Npgsql;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Storage;
 using Paxos.Postgres;
 
 namespace Paxos.Actors.Tests;
