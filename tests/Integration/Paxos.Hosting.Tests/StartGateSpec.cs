@@ -27,7 +27,21 @@ public sealed class StartGateSpec
         using var app = Build(isGated: true, services => services.AddHostedService(_ => new Worker(failure.Task)));
         await app.StartAsync(Ct).WaitAsync(Bound, Ct);
         failure.SetException(new FormatException());
-        await app.WaitForShutdownAsync(Ct).WaitAsync(Bound, Ct);
+        await Assert.ThrowsAsync<FormatException>(() => app.WaitForShutdownAsync(Ct).WaitAsync(Bound, Ct));
+    }
+
+    [Fact]
+    public async Task An_asynchronous_validator_runs_before_the_start()
+    {
+        var checks = 0;
+        using var app = Build(isGated: true, services => services.AddOptions<List<string>>().ValidateOnStart().Validate(async (_, _) =>
+        {
+            await Task.Yield();
+            return Interlocked.Increment(ref checks) > 0;
+        }));
+        await app.StartAsync(Ct).WaitAsync(Bound, Ct);
+        Assert.NotEqual(0, checks);
+        await app.StopAsync(Ct);
     }
 
     [Fact]

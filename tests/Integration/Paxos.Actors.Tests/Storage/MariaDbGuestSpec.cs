@@ -269,7 +269,7 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
             Sample = (ref _) => ActivitySamplingResult.AllData,
             ActivityStopped = span =>
             {
-                if (span.TagObjects.Any(tag => Equals(tag.Value, database)) && span.GetTagItem("db.statement") is string sql)
+                if (span.TagObjects.Any(tag => Equals(tag.Value, database)) && span.GetTagItem("db.query.text") is string sql)
                     spans.Enqueue((sql, span.Parent is not { Recorded: false }));
             },
         };
