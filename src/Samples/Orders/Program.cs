@@ -35,7 +35,17 @@ app.MapDelete("/orders", async (IPaxos paxos, string below) =>
         return Failure(e);
     }
 }).RequireAuthorization("operators");
-app.MapGet("/truck", async (IRegister<Truck> last) => (await last.ReadAsync())?.Value);
+app.MapGet("/truck", async Task<object?> (IRegister<Truck> last) =>
+{
+    try
+    {
+        return (await last.ReadAsync())?.Value;
+    }
+    catch (PaxosException e)
+    {
+        return Failure(e);
+    }
+});
 app.MapHealthChecks("/ready");
 app.MapPaxosAdmin("operators");
 await app.RunAsync();
