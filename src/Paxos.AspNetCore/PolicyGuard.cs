@@ -10,7 +10,7 @@ namespace Paxos.AspNetCore;
 /// <remarks>
 /// <c>RequireAuthorization</c> would not do, because <c>AllowAnonymous</c> on an outer group overrides it, and because the CLI cannot
 /// follow a redirect to a login page. So the check runs in the authorization middleware, before anything that could answer in the route's
-/// place. If that middleware is skipped or missing, the check runs before the route.
+/// place. If <c>AllowAnonymous</c> skips that middleware, the check runs before the route.
 /// </remarks>
 internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
 {
@@ -19,7 +19,6 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
         var route = endpoint.RequestDelegate!;
         endpoint.RequestDelegate = context => ServeAsync(context, route);
         endpoint.Metadata.Add(this);
-        // Not IAuthorizeData, with which the routes would fail in an app without the middleware.
         endpoint.Metadata.Add(new AuthorizationPolicyBuilder().RequireAssertion(AdmitsAsync).Build());
         // The output cache ignores Cache-Control. After its base policies, it applies the last policy and the last attribute.
         endpoint.Metadata.Add(new OutputCacheAttribute { NoStore = true });

@@ -5,6 +5,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 root=$PWD tools=$PWD/out/tools/openapi port=${PORT:-21700}
+# The generators may be built for an earlier .NET.
+export DOTNET_ROLL_FORWARD=Major
 url=http://127.0.0.1:$((port + 1))
 [[ -n ${NO_BUILD:-} ]] || dotnet build src/Paxos.Node --nologo -v q
 [[ -x $tools/kiota ]] || dotnet tool install Microsoft.OpenApi.Kiota --version 1.38.0 --tool-path "$tools"

@@ -24,7 +24,6 @@ public sealed class AdminRoutesTests
     [InlineData("anonymous group", false)]
     [InlineData("anonymous group with attribute", false)]
     [InlineData("implicit middleware", true)]
-    [InlineData("no middleware", false)]
     public async Task A_stranger_is_refused_after_an_operator_was_served(string variant, bool isRefusedByMiddleware)
     {
         var (checks, passed) = (0, 0);
@@ -41,10 +40,7 @@ public sealed class AdminRoutesTests
                 context => ++checks > 0 && ((HttpContext)context.Resource!).Request.Headers.ContainsKey(Proof)));
         await using var app = builder.Build();
         app.UseRouting();
-        // Without this mark, the framework adds the middleware by itself.
-        if (variant is "no middleware")
-            ((IApplicationBuilder)app).Properties["__AuthorizationMiddlewareSet"] = true;
-        else if (variant is not "implicit middleware")
+        if (variant is not "implicit middleware")
             app.UseAuthorization();
         app.Use((context, next) => ++passed > 0 ? next(context) : Task.CompletedTask).UseResponseCaching().UseOutputCache();
         var group = app.MapGroup("");

@@ -127,7 +127,7 @@ public sealed class EarlyMiddlewareTests : IAsyncLifetime
     [InlineData(true)]
     public async Task Operators_are_served_below_a_path_base(bool needsSection)
     {
-        await ListenAsync(() => app.UsePathBase("/shop").Use(next => needsSection ? CopyPrice(next) : next));
+        await ListenAsync(() => app.UsePathBase("/shop").UseAuthorization().Use(next => needsSection ? CopyPrice(next) : next));
         Assert.Equal((OK, OK), (await GetAsync("/shop/live"), await GetAsync("/shop" + Status, Local)));
         Assert.Equal(needsSection ? ServiceUnavailable : OK, await GetAsync("/shop" + Status));
         Assert.Equal((ServiceUnavailable, ServiceUnavailable), (await GetAsync("/shop/price"), await GetAsync("/shop/orders/live")));

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -123,11 +124,12 @@ internal sealed class ClientLimits : ILoggerFactory
             return;
         if (limit is not null)
             counts.RefusalsOf(PortCounts.Http, limit).Add();
+        var cause = (reason as AuthenticationException)?.GetBaseException().Message ?? reason?.Message;
         // ServerCertificates has logged why.
-        if (reason?.Message.Contains(nameof(RemoteCertificateValidationCallback), StringComparison.Ordinal) == true)
+        if (cause?.Contains(nameof(RemoteCertificateValidationCallback), StringComparison.Ordinal) == true)
             return;
         var who = Client.Value is { } client ? $"of {client}" : "of a client";
-        failures.Warn($"HTTP: a request {who} was refused, and its connection closed. {reason?.Message ?? message}", $"{who} {kind} {status}");
+        failures.Warn($"HTTP: a request {who} was refused, and its connection closed. {cause ?? message}", $"{who} {kind} {status}");
     }
 
     private sealed class KestrelLog(ClientLimits limits) : ILogger
