@@ -19,7 +19,9 @@ public sealed class VisibleTypesTests(Packages packages)
     [InlineData("projects")]
     public async Task No_library_shows_an_app_a_type_in_the_global_namespace_or_in_System(string kind)
     {
-        var app = await RestoreAsync(kind, PublicApiTests.Names.Select(name => Reference(kind, name)));
+        // A project reference does not pass on our version of xunit, and Akka's older one may not be in the cache.
+        var xunit = $"""<PackageReference Include="xunit" Version="{ClusterPackageTests.VersionOf("xunit")}" />""";
+        var app = await RestoreAsync(kind, [.. PublicApiTests.Names.Select(name => Reference(kind, name)), xunit]);
 
         var theirs = Frameworks.SelectMany(name => WithDependencies(app, name)).ToHashSet();
         Assert.Empty(app.Keys.Except(theirs).SelectMany(name => TypesInScope(name, app[name])).Take(20));
