@@ -31,7 +31,7 @@ public sealed class ClusterPackageTests(Packages packages)
 
     [Fact]
     [Trait("Tier", "nightly")]
-    public Task With_xunit_v3_a_seed_repeats_and_only_the_tests_output_changes() => RunAsync("xunit.v3");
+    public Task With_xunit_v3_a_seed_repeats_and_only_the_tests_output_changes() => RunAsync("xunit.v3.mtp-off");
 
     private async Task RunAsync(string xunit)
     {
