@@ -37,7 +37,8 @@ internal static class DetourWriter
         ("Akka.Actor.ActorBase", "AroundPreStart", 0) => Detour.ActorStart,
         ("Akka.Actor.LocalActorRefProvider", "TempPath", 0) => Detour.PathOfAsk,
         ("Akka.Persistence.Query.PersistenceQuery", "ReadJournalFor", 2) => Detour.OpenReadJournal,
-        ("Serilog.Core.Logger", "Dispatch", 1) => Detour.SerilogEvent,
+        // The name depends on the app's version of Serilog.
+        ("Serilog.Core.Logger", "Dispatch" or "PostLevelCheckEmit", 1) => Detour.SerilogEvent,
         _ when IsQuery(method) => Detour.Query,
         _ => null,
     };
