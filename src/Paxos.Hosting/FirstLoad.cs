@@ -26,7 +26,7 @@ internal sealed partial class FirstLoad : IHealthCheck
         var services = builder.Services;
         if (services.FirstOrDefault(service => service.ServiceType == typeof(FirstLoad))?.ImplementationInstance is not FirstLoad load)
         {
-            services.AddSingleton(load = new FirstLoad()).AddSingleton(new EarlyOptions()).AddOptions()
+            services.AddSingleton(load = new FirstLoad()).AddSingleton(new OptionsFailures()).AddOptions()
                 .AddSingleton(typeof(IOptions<>), typeof(LoadedOptions<>))
                 .AddSingleton(typeof(OptionsFallback<>))
                 .AddTransient(typeof(IOptionsFactory<>), typeof(LoadedOptionsFactory<>))
@@ -76,7 +76,7 @@ internal sealed partial class FirstLoad : IHealthCheck
 
     private static async Task<string?> WhyInvalidAsync(IServiceProvider services, Action createServices, CancellationToken ct)
     {
-        var early = services.GetRequiredService<EarlyOptions>();
+        var failures = services.GetRequiredService<OptionsFailures>();
         try
         {
             await DeferredValidator.ValidateAsync(services, ct).ConfigureAwait(false);
@@ -84,7 +84,7 @@ internal sealed partial class FirstLoad : IHealthCheck
             return null;
         }
         // If the app exited, its node could be missing from the quorum that must accept the correction.
-        catch (Exception e) when (early.HasCaused(e))
+        catch (Exception e) when (failures.HasCaused(e))
         {
             return $"The app waits for valid options. {e.Message}";
         }

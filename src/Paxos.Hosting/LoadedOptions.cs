@@ -33,7 +33,7 @@ internal sealed class LoadedOptionsFactory<T>(
     IEnumerable<IValidateOptions<T>> validations,
     IOptionsMonitorCache<T> cache,
     OptionsFallback<T> fallback,
-    EarlyOptions early) : IOptionsFactory<T>
+    OptionsFailures failures) : IOptionsFactory<T>
     where T : class
 {
     public T Create(string name)
@@ -45,7 +45,7 @@ internal sealed class LoadedOptionsFactory<T>(
         }
         catch (Exception e)
         {
-            early.OnFailure(e);
+            failures.OnFailure(e);
             // A monitor keeps an exception too.
             cache.TryRemove(name);
             throw;
@@ -68,7 +68,7 @@ internal sealed class LoadedOptionsFactory<T>(
 }
 
 /// <summary>Knows which exceptions come from options.</summary>
-internal sealed class EarlyOptions
+internal sealed class OptionsFailures
 {
     private readonly ConditionalWeakTable<Exception, object?> failures = [];
 
