@@ -20,6 +20,12 @@ public sealed class SnappyTests
     public void A_damaged_block_is_refused_with_a_clear_error(string block, string error) =>
         Assert.Equal(error, ErrorOf([.. Packed.AsSpan(0, 16), .. Convert.FromHexString(block)]));
 
+    // The block has 4 MiB, because the library itself refuses a length that a shorter one cannot have.
+    [Fact]
+    public void A_block_that_unpacks_to_more_than_the_limit_is_refused() => Assert.Equal(
+        "A compressed block has 67108865 bytes.",
+        ErrorOf([.. Packed.AsSpan(0, 16), .. Convert.FromHexString("00400000" + "81808020"), .. new byte[(4 << 20) - 4]]));
+
     [Fact]
     [Trait("Tier", "ci")]
     public void No_damaged_byte_causes_another_error()

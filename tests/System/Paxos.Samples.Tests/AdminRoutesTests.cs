@@ -65,4 +65,24 @@ public sealed class AdminRoutesTests
         }
         await app.StopAsync();
     }
+
+    [Fact]
+    public async Task The_routes_serve_nobody_if_no_authorization_middleware_has_seen_them()
+    {
+        var builder = WebApplication.CreateBuilder();
+        builder.WebHost.UseTestServer();
+        builder.Logging.ClearProviders();
+        builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireAssertion(_ => true));
+        await using var app = builder.Build();
+        // The framework's own middleware runs before the path base is removed, so it sees no endpoint.
+        app.UsePathBase("/shop");
+        app.MapPaxosAdmin("operators");
+        await app.StartAsync();
+
+        using var client = app.GetTestClient();
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => client.GetAsync("/shop/paxos/v1/status"));
+
+        Assert.Contains("UseAuthorization", refusal.Message, StringComparison.Ordinal);
+        await app.StopAsync();
+    }
 }
