@@ -13,7 +13,8 @@ let browser;
 const opened = [];
 
 before(async () => {
-  [cluster, browser] = await Promise.all([startCluster(1), startBrowser()]);
+  browser = await startBrowser();
+  cluster = await startCluster(1);
 });
 
 afterEach(async () => {

@@ -58,7 +58,10 @@ export async function start(args, text) {
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   await new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(`'${text}' did not come:\n${output}`)), 2 * patienceMs);
+    const timer = setTimeout(() => {
+      child.kill('SIGINT');
+      reject(new Error(`'${text}' did not come:\n${output}`));
+    }, 2 * patienceMs);
     for (const stream of [child.stdout, child.stderr]) {
       stream.on('data', (data) => {
         output += data;
@@ -68,7 +71,10 @@ export async function start(args, text) {
         }
       });
     }
-    child.once('exit', (code) => reject(new Error(`The program ended with ${code}:\n${output}`)));
+    child.once('close', (code) => {
+      clearTimeout(timer);
+      reject(new Error(`The program ended with ${code}:\n${output}`));
+    });
   });
   return {
     /** @param {RegExp} pattern */
@@ -98,11 +104,12 @@ export async function start(args, text) {
 /**
  * Starts a cluster with `paxos up`.
  * @param {number} nodes
- * @param {...string} options
+ * @param {{ zooKeeper?: boolean }} [options]
  */
-export async function startCluster(nodes, ...options) {
+export async function startCluster(nodes, { zooKeeper = false } = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'paxos-page-'));
-  const port = await freePorts(nodes);
+  const port = await freePorts(2 * nodes);
+  const options = zooKeeper ? ['--zookeeper', `${port + nodes}`] : [];
   const up = await start(['up', '--nodes', `${nodes}`, '--http-port', `${port}`, '--data', directory, ...options], 'Ctrl-C stops all nodes');
   const urls = Array.from({ length: nodes }, (_, i) => `http://127.0.0.1:${port + i}`);
   return {
@@ -166,16 +173,21 @@ export async function startNodes() {
       assert.ok((await fetch(`${urlOf(id)}/health/ready`)).ok, `${id} is not ready.`);
   });
   const kill = (/** @type {string[]} */ ...some) => Promise.all(some.map((id) => processes[id].stop('SIGKILL')));
-  await Promise.all(ids.map((id) => launch(id, '--bootstrap')));
-  await ready();
-  return {
-    urlOf, launch, statuses, ready, kill, processes,
 
-    async stop() {
-      await kill(...ids);
-      rmSync(directory, { recursive: true, force: true });
-    },
-  };
+  async function stop() {
+    await kill(...Object.keys(processes));
+    rmSync(directory, { recursive: true, force: true });
+  }
+
+  try {
+    for (const id of ids)
+      await launch(id, '--bootstrap');
+    await ready();
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  return { urlOf, launch, statuses, ready, kill, processes, stop };
 }
 
 /**
@@ -195,6 +207,7 @@ export async function eventually(check) {
 
 /**
  * Starts the browser. Its pages collect what goes wrong.
+ * Start it before the nodes, and not beside them. If they fail to start, a browser that nobody closes keeps the test from ending.
  */
 export async function startBrowser() {
   const browser = await chromium.launch({

@@ -7,14 +7,13 @@ import { freePorts, start, startBrowser } from './harness.js';
 test('Self-healing shows its reasons, and is paused and resumed', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'paxos-healing-'));
   const port = await freePorts(1);
-  const [node, browser] = await Promise.all([
-    start([
-      'node', '--bootstrap', '--heal', '--id', 'a', '--members', `a=127.0.0.1:${port + 10_000}`, '--http', `127.0.0.1:${port}`, '--data', directory,
-    ], 'ready:'),
-    startBrowser(),
-  ]);
+  const browser = await startBrowser();
+  context.after(() => browser.close());
+  const node = await start([
+    'node', '--bootstrap', '--heal', '--id', 'a', '--members', `a=127.0.0.1:${port + 10_000}`, '--http', `127.0.0.1:${port}`, '--data', directory,
+  ], 'ready:');
   context.after(async () => {
-    await Promise.all([browser.close(), node.stop()]);
+    await node.stop();
     rmSync(directory, { recursive: true });
   });
   const { page } = await browser.open(`http://127.0.0.1:${port}/#operate`);

@@ -20,10 +20,10 @@ let url;
 before(async () => {
   const port = await freePorts(1);
   url = `http://127.0.0.1:${port}`;
-  [node, browser] = await Promise.all([
-    start(['node', '--id', 'a', '--members', `a=127.0.0.1:${port + 10_000}`, '--bootstrap', '--data', directory, '--http', `127.0.0.1:${port}`], 'ready: serves'),
-    startBrowser(),
-  ]);
+  browser = await startBrowser();
+  node = await start([
+    'node', '--id', 'a', '--members', `a=127.0.0.1:${port + 10_000}`, '--bootstrap', '--data', directory, '--http', `127.0.0.1:${port}`,
+  ], 'ready: serves');
 });
 
 after(async () => {

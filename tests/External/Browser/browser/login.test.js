@@ -24,13 +24,11 @@ before(async () => {
   await paxos('certificates', directory, 'a=127.0.0.1', 'admin');
   const port = await freePorts(1);
   url = `https://127.0.0.1:${port}`;
-  [node, browser] = await Promise.all([
-    start([
-      'node', '--id', 'a', '--members', `a=127.0.0.1:${port + 10_000}`, '--bootstrap', '--data', file('data'), '--http', url, '--users',
-      '--certificate', file('a.pem'), '--authority', file('authority.pem'),
-    ], 'ready: serves'),
-    startBrowser(),
-  ]);
+  browser = await startBrowser();
+  node = await start([
+    'node', '--id', 'a', '--members', `a=127.0.0.1:${port + 10_000}`, '--bootstrap', '--data', file('data'), '--http', url, '--users',
+    '--certificate', file('a.pem'), '--authority', file('authority.pem'),
+  ], 'ready: serves');
   [tokens.shop, tokens.bank, tokens.guest, tokens.lead] = await Promise.all([
     asAdmin('users', 'add', 'shop', '--write', 'shop/'),
     asAdmin('users', 'add', 'bank', '--read', 'bank'),

@@ -15,7 +15,8 @@ let browser;
 let page;
 
 before(async () => {
-  [nodes, browser] = await Promise.all([startNodes(), startBrowser()]);
+  browser = await startBrowser();
+  nodes = await startNodes();
   ({ page } = await browser.open(`${nodes.urlOf('c')}/#operate`));
   await state('All 3 voters are connected.');
 });

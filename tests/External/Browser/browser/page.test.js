@@ -9,7 +9,8 @@ let cluster;
 let browser;
 
 before(async () => {
-  [cluster, browser] = await Promise.all([startCluster(3, '--zookeeper', `${50_000 + Math.floor(Math.random() * 10_000)}`), startBrowser()]);
+  browser = await startBrowser();
+  cluster = await startCluster(3, { zooKeeper: true });
 });
 
 after(async () => {

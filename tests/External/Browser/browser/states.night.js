@@ -30,7 +30,8 @@ async function send(path, body, method = 'POST') {
 }
 
 before(async () => {
-  [nodes, browser] = await Promise.all([startNodes(), startBrowser()]);
+  browser = await startBrowser();
+  nodes = await startNodes();
   const { id } = JSON.parse(await send('/v1/sessions?timeout=1h'));
   await send('/v1/registers/color', 'red', 'PUT');
   await send(`/v1/registers/worker?session=${id}`, 'busy', 'PUT');
