@@ -71,6 +71,38 @@ serves_alone() { # DIRECTORY
 
 prints() { [[ $(paxos "${@:2}" | tr -d '\r') == "$1" ]]; }
 
+# The script counts in a file until the file NAME.stop exists.
+write_script() {
+  printf '%s\r\n' '@echo off' :again "echo x>>$1.count" 'ping -n 2 127.0.0.1 >nul' "if not exist $1.stop goto again" >"$1.bat"
+}
+
+script_runs() { pgrep -f "cmd(.exe)? +/c $1.bat" | grep -qvx "${pid[lock]}"; }
+script_has_ended() { ! script_runs "$1"; }
+has_counted() { (($(wc -l <"$1.count") > $2)); }
+
+script_dies_with_wrapper() {
+  write_script killed
+  wine "$program" lock killed --endpoints "${url[a]}" --timeout 40 -- cmd /c 'cmd /c killed.bat' >>lock.log 2>&1 </dev/null &
+  pid[lock]=$!
+  eventually test -s killed.count && script_runs killed && kill -9 "${pid[lock]}" && eventually script_has_ended killed
+}
+
+daemon_outlives_wrapper() {
+  write_script daemon
+  paxos lock daemon --endpoints "${url[a]}" --timeout 60 --no-wait-for-children -- cmd /c start /b cmd /c daemon.bat >>lock.log 2>&1 \
+    && eventually test -s daemon.count && eventually has_counted daemon $(($(wc -l <daemon.count) + 1)) && touch daemon.stop
+}
+
+orphan_ends_with_lost_lock() { # stops all nodes
+  write_script orphan
+  write_script holder
+  wine "$program" lock lost --endpoints "${url[a]}" --timeout 15 -- cmd /c 'cmd /c start /b cmd /c orphan.bat & holder.bat' \
+    >>lock.log 2>&1 </dev/null &
+  pid[lock]=$!
+  eventually test -s orphan.count -a -s holder.count && script_runs orphan && crash a b c && eventually script_has_ended orphan \
+    && eventually grep -q "the lock 'lost' was lost" lock.log
+}
+
 for id in a b c; do start $id $id $members; done
 check "three nodes form a cluster" eventually is_ready a b c
 check "they take writes" write a 1 20
@@ -85,7 +117,9 @@ check "it has received a snapshot" grep -q "from another node's snapshot" c.log
 check "no snapshot has failed" has_no_failures a b c
 check "backup" paxos backup 'my copy.backup' --endpoints "${url[a]}"
 check "a command runs under a lock" prints locked lock job --endpoints "${url[a]}" --timeout 60 -- cmd /c echo locked
-crash a b c
+check "a killed wrapper takes the script and its children with it" script_dies_with_wrapper
+check "a daemon outlives the release of the lock" daemon_outlives_wrapper
+check "a lost lock ends an orphan of the script" orphan_ends_with_lost_lock
 check "restore" paxos restore 'my copy.backup' --replace --id a --data restored
 check "the restored node serves" serves_alone restored
 mkdir recovered

@@ -19,9 +19,11 @@ internal sealed class LockedCommand : IDisposable
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
 
     private readonly CommandGuard? guard;
+    private readonly CommandJob? job;
     private readonly Process process;
 
-    private LockedCommand(CommandGuard? guard, Process process) => (this.guard, this.process) = (guard, process);
+    private LockedCommand(CommandGuard? guard, CommandJob? job, Process process) =>
+        (this.guard, this.job, this.process) = (guard, job, process);
 
     /// <param name="program">The path of the program.</param>
     /// <exception cref="CommandNotStartedException">The program cannot be executed.</exception>
@@ -48,9 +50,10 @@ internal sealed class LockedCommand : IDisposable
         }
         try
         {
+            var job = OperatingSystem.IsWindows() ? CommandJob.TryEnter() : null;
             var process = StartProgram(start);
             guard?.Watch(process.Id);
-            return new LockedCommand(guard, process);
+            return new LockedCommand(guard, job, process);
         }
         catch (Win32Exception e)
         {
@@ -111,6 +114,8 @@ internal sealed class LockedCommand : IDisposable
             (first, isCutShort) = (first ?? late, true);
         if (!held.IsHeld)
             return null;
+        // After a loss, the job must still end the orphans, which Kill does not find.
+        job?.Dismiss();
         return isCutShort && first is { } cause ? UnixSignals.ExitCodeBase + UnixSignals.NumberOf(cause) : process.ExitCode;
     }
 
