@@ -17,8 +17,8 @@ internal static class RepeatHeaders
     /// <summary>A reading of this node's clock, which the client sends back. It shows if a first copy arrives late.</summary>
     public const string Clock = "Paxos-Clock";
 
-    // As paxos.client.silent-after. An older request may have been given up.
-    private const long FreshMs = 2000;
+    /// <summary>A node assumes that a request has no retry yet until its <see cref="Clock"/> is this old.</summary>
+    public const long FreshMs = 2000;
 
     // Behind a load balancer or after a restart, a request may have the reading of another clock.
     private static readonly string Process = $"{Guid.NewGuid():N}.";

@@ -116,7 +116,7 @@ internal sealed class NodeClient : IDisposable
             // If a connection closes without an answer, HttpClient silently repeats a request that has no content, and without the guard.
             if (request.Method != HttpMethod.Get)
                 request.Content ??= new ByteArrayContent([]);
-            key = repeats.Prepare(request);
+            key = await repeats.PrepareAsync(request, ct);
             NameCluster(request);
             using var response = await http.SendAsync(request, ct);
             answer = await read(response, ct) ?? await ReadProblemAsync(response, isWrite, ct);
@@ -217,8 +217,8 @@ internal sealed class NodeClient : IDisposable
     {
         if (await ProblemAsync(response, ct) is not { } problem)
         {
-            // A proxy answers so if it has passed the request on, and the node's answer is missing.
-            return isWrite && (int)response.StatusCode is >= 502 and <= 504
+            // A proxy may have passed the request on, and lost the node's answer. Some use 500, or codes of their own such as 524.
+            return isWrite && (int)response.StatusCode is >= 500 and not 501
                 ? new Answer.Unknown($"a proxy got no answer from the node (HTTP {(int)response.StatusCode})")
                 : new Answer.Unreachable(NotANode(response));
         }

@@ -7,6 +7,9 @@ namespace Paxos.Node.Cli;
 /// <summary>Adds the <see cref="RepeatHeaders"/> to each request with an idempotency key, so that it is applied at most once.</summary>
 internal sealed class RepeatGuard
 {
+    // The margin covers the resolution of the timers, and of the node's clock.
+    private static readonly TimeSpan FirstCopyIsFresh = TimeSpan.FromMilliseconds(RepeatHeaders.FreshMs + 100);
+
     // The last reading of each node's clock, by the authority of its address.
     private readonly ConcurrentDictionary<string, string> clocks = new(StringComparer.Ordinal);
 
@@ -19,8 +22,8 @@ internal sealed class RepeatGuard
             clocks[endpoint.Authority] = readings.First();
     }
 
-    /// <summary>Returns the request's idempotency key, or null.</summary>
-    public string? Prepare(HttpRequestMessage request)
+    /// <summary>Returns the request's idempotency key, or null. A retry first waits until the first copy is no longer fresh.</summary>
+    public async Task<string?> PrepareAsync(HttpRequestMessage request, CancellationToken ct)
     {
         if (!request.Headers.TryGetValues(RepeatHeaders.IdempotencyKey, out var keys))
             return null;
@@ -29,6 +32,10 @@ internal sealed class RepeatGuard
             request.Headers.TryAddWithoutValidation(RepeatHeaders.Clock, reading);
         if (firstSent.TryGetValue(key, out var sentAt))
         {
+            // Otherwise the log could apply the retry, forget its key, and then apply a delayed first copy too. Without a reading of its
+            // clock, a node cannot tell that the first copy is old, so the wait would not help.
+            if (!clocks.IsEmpty && FirstCopyIsFresh - Stopwatch.GetElapsedTime(sentAt) is { Ticks: > 0 } rest)
+                await Task.Delay(rest, ct);
             var withinMs = (long)Math.Ceiling(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
             request.Headers.Add(RepeatHeaders.RepeatedWithin, withinMs.ToString(CultureInfo.InvariantCulture));
         }

@@ -207,7 +207,7 @@ export async function eventually(check) {
 
 /**
  * Starts the browser. Its pages collect what goes wrong.
- * Start it before the nodes, and not beside them. If they fail to start, a browser that nobody closes keeps the test from ending.
+ * Await it before you start the nodes. Otherwise, if they fail to start, nobody closes the browser, and the test never ends.
  */
 export async function startBrowser() {
   const browser = await chromium.launch({

@@ -59,6 +59,26 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
         Assert.Equal((ExitCode.Unknown, "later"), (run.ExitCode, (await Register.ReadAsync())?.Value));
     }
 
+    [Theory]
+    [InlineData(500, ExitCode.Unknown)]
+    [InlineData(501, ExitCode.Usage)]
+    [InlineData(502, ExitCode.Unknown)]
+    [InlineData(504, ExitCode.Unknown)]
+    [InlineData(524, ExitCode.Unknown)]
+    public async Task The_error_of_a_proxy_leaves_a_write_unknown_if_the_proxy_may_have_passed_it_on(int status, int exitCode)
+    {
+        await using var proxy = await ProxyAsync(context =>
+        {
+            context.Response.StatusCode = status;
+            return Task.CompletedTask;
+        });
+
+        var run = await RunAsync("set k/1 cli", proxy.Urls.Single());
+
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Contains($"HTTP {status}", run.Error);
+    }
+
     [Fact]
     public async Task A_repetition_after_the_error_of_a_proxy_gets_the_first_result_while_the_key_is_kept()
     {
@@ -97,6 +117,23 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
         late.Headers.Add(RepeatHeaders.Clock, $"{reading[0]}.{long.Parse(reading[1], CultureInfo.InvariantCulture) - 3000}");
 
         Assert.Equal((HttpStatusCode.GatewayTimeout, "later"), (await PassOnAsync(late), (await Register.ReadAsync())?.Value));
+    }
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task A_first_copy_is_not_applied_if_the_retry_has_overtaken_it_and_its_key_is_forgotten()
+    {
+        // The shared node may have forgotten a key recently, and would then refuse the retry.
+        var unused = new ForgetfulNode();
+        await unused.InitializeAsync();
+        try
+        {
+            await new RepeatedRequestTests(unused).OvertakeFirstCopyAsync();
+        }
+        finally
+        {
+            await unused.DisposeAsync();
+        }
     }
 
     [Fact]
@@ -164,6 +201,29 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
     private static Task<CommandLineRun> RunAsync(string command, params string[] endpoints) => CommandLineRun.Of(
         process => process with { OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(Transaction)) },
         [.. command.Split(' '), "--endpoints", string.Join(',', endpoints)]);
+
+    private async Task OvertakeFirstCopyAsync()
+    {
+        HttpRequestMessage? delayed = null;
+        HttpStatusCode? ofRetry = null, ofDelayed = null;
+        await using var first = await ProxyAsync(async context =>
+        {
+            delayed = await CopyAsync(context.Request);
+            context.Abort();
+        });
+        await using var second = await ProxyAsync(async context =>
+        {
+            ofRetry = await PassOnAsync(await CopyAsync(context.Request));
+            await OverwriteAndForgetAsync();
+            ofDelayed = await PassOnAsync(delayed!);
+            context.Abort();
+        });
+
+        await RunAsync("set k/1 cli", first.Urls.Single(), second.Urls.Single());
+
+        Assert.Equal((HttpStatusCode.Created, HttpStatusCode.GatewayTimeout), (ofRetry, ofDelayed));
+        Assert.Equal("later", (await Register.ReadAsync())?.Value);
+    }
 
     private async Task OverwriteAndForgetAsync()
     {
