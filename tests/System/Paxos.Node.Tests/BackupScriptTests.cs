@@ -121,7 +121,9 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
     [InlineData("TMPDIR=missing exits 2 backup - > f", "Set TMPDIR")]
     [InlineData("exits 1 backup - 1< old", "the standard output is incomplete")]
     [InlineData("backup ./-; cmp ./- whole; exits 1 restore - < old; restore ./-", "on the standard input cannot be used")]
-    [InlineData("exits 2 restore - <&-; test ! -e data", "the standard input is closed")]
+    // .NET itself does not start with a closed standard input, so the message and the exit code are not ours.
+    [InlineData("restore - <&- || echo refused; test ! -e data", "refused")]
+    [InlineData("exits 3 backup new >&-; cmp new whole", "Bad file descriptor")]
     [InlineData("exits 2 backup - >&-", "the standard output is closed")]
     [InlineData("exits 1 restore - < <(yes); test ! -e data", "no backup of paxos")]
     [InlineData("exits 1 restore <(head -c 30 whole; yes); test ! -e data", "no backup of paxos")]

@@ -70,10 +70,10 @@ internal static class CommandLine
             await Task.WhenAny(Task.Run(() => Print(terminal, $"{name}: interrupted.")), Task.Delay(LastMessageTimeout));
             return isRead ? ExitCode.NotServed : ExitCode.Refused;
         }
-        catch (IOException e)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException { InnerException: IOException })
         {
-            // For example, standard output is a file on a full disk. The command itself may have succeeded.
-            Print(terminal, $"{name}: {e.Message}");
+            // For example, standard output is closed, or is a file on a full disk. The command itself may have succeeded.
+            Print(terminal, $"{name}: {e.Message}{(e is IOException ? "" : $" {e.InnerException!.Message}.")}");
             return isRead ? ExitCode.NotServed : ExitCode.Unknown;
         }
     }
