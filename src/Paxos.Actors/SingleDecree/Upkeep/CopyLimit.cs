@@ -18,6 +18,9 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
 
     private long excessBytes;
 
+    // The average size of a row in the last sample.
+    private double rowBytes;
+
     /// <summary>Beyond its limit, a voter still takes a small rest, because each change of the members needs that.</summary>
     public bool HasRoom => !IsReached || (NeedsAll && excessBytes <= Disk.RestBytes);
 
@@ -34,7 +37,14 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
 
     /// <summary>Returns true if a page of another store may be stored. If not, the log and the status say so.</summary>
     /// <param name="count">The number of rows in this node's store.</param>
-    public bool AdmitsPage(Rows page, ulong count) => Admits(MissingBytes(page, count));
+    public bool AdmitsPage(Rows page, ulong count)
+    {
+        // A page of names has no sizes, so it must not end a wait that the sizes of an earlier page have begun.
+        if (page.Names.Count == 0 || Wait is null)
+            rowBytes = page.Items.Count == 0 ? 0 : page.Items.Average(row => row.Bytes);
+        // An estimate: all stores have about the same rows, and the page is a sample of them.
+        return Admits(((double)page.State.Count - count) * rowBytes);
+    }
 
     /// <summary>Returns true if more rows may be stored. If not, the log and the status say so.</summary>
     /// <param name="missingBytes">The estimated size of all rows that the store lacks.</param>
@@ -50,8 +60,4 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
 
     /// <summary>Counts the rows that a page or a commit has added to the store.</summary>
     public void Count(long bytes) => excessBytes = IsReached ? excessBytes + bytes : 0;
-
-    // An estimate: all stores have about the same rows, and the page is a sample of them.
-    private static double MissingBytes(Rows page, ulong count) =>
-        page.Items.Count == 0 ? 0 : ((double)page.State.Count - count) * page.Items.Average(row => row.Bytes);
 }

@@ -206,6 +206,25 @@ public sealed class StoreFaultSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_late_page_of_names_does_not_end_the_wait_for_room() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(StoredDecisions.SmallReserve);
+        await cluster.CrashAsync("c");
+        await cluster.DecideManyAsync(100, new string('n', 400));
+        var lost = cluster.Network.Lose<Rows>(from: "a", to: "c");
+        var late = cluster.Network.Delay<Rows>(TimeSpan.FromSeconds(4), rows => rows.Names.Count > 0, from: "b", to: "c");
+        await cluster.Start("c").ReadyAsync();
+        await late.FiredAsync();
+        VirtualDisk.Of(cluster.DirectoryOf("c"))!.Space = new(500 << 10, TotalBytes: 1L << 40);
+        lost.Stop();
+
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(7));
+
+        Assert.Equal(1, cluster.CountLines("c", "its disk has no room"));
+    });
+
+    [Fact]
     public Task The_members_change_although_all_disks_are_nearly_full() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();
