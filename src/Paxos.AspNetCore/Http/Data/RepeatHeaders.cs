@@ -17,7 +17,7 @@ internal static class RepeatHeaders
     /// <summary>A reading of this node's clock, which the client sends back. It shows if a first copy arrives late.</summary>
     public const string Clock = "Paxos-Clock";
 
-    /// <summary>A node assumes that a request has no retry yet until its <see cref="Clock"/> is this old.</summary>
+    /// <summary>If a request's <see cref="Clock"/> is at most this old, a node assumes that no retry has been sent yet.</summary>
     public const long FreshMs = 2000;
 
     // Behind a load balancer or after a restart, a request may have the reading of another clock.

@@ -217,7 +217,7 @@ internal sealed class NodeClient : IDisposable
     {
         if (await ProblemAsync(response, ct) is not { } problem)
         {
-            // A proxy may have passed the request on, and lost the node's answer. Some use 500, or codes of their own such as 524.
+            // A proxy may have forwarded the request and lost the answer. It then sends 500, 502 to 504, or its own code, such as 524.
             return isWrite && (int)response.StatusCode is >= 500 and not 501
                 ? new Answer.Unknown($"a proxy got no answer from the node (HTTP {(int)response.StatusCode})")
                 : new Answer.Unreachable(NotANode(response));

@@ -32,8 +32,8 @@ internal sealed class RepeatGuard
             request.Headers.TryAddWithoutValidation(RepeatHeaders.Clock, reading);
         if (firstSent.TryGetValue(key, out var sentAt))
         {
-            // Otherwise the log could apply the retry, forget its key, and then apply a delayed first copy too. Without a reading of its
-            // clock, a node cannot tell that the first copy is old, so the wait would not help.
+            // Without this wait, the log could apply the retry, forget its key, and then apply a delayed first copy too.
+            // The wait helps only if requests have the Clock header, from which a node computes their age.
             if (!clocks.IsEmpty && FirstCopyIsFresh - Stopwatch.GetElapsedTime(sentAt) is { Ticks: > 0 } rest)
                 await Task.Delay(rest, ct);
             var withinMs = (long)Math.Ceiling(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);

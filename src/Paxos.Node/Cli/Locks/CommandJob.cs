@@ -12,7 +12,7 @@ internal sealed class CommandJob
     // JobObjectExtendedLimitInformation
     private const int ExtendedLimits = 9;
 
-    // The index of LimitFlags in that structure, which follows two times of 64 bits.
+    // The index of LimitFlags if JOBOBJECT_EXTENDED_LIMIT_INFORMATION is read as 32-bit words. Two 64-bit fields precede it.
     private const int FlagsIndex = 4;
 
     // JOB_OBJECT_LIMIT_BREAKAWAY_OK. Without it, a program that asks to leave its job could not start.
@@ -21,7 +21,7 @@ internal sealed class CommandJob
     // JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE
     private const uint KillsOnClose = 0x2000;
 
-    // The result of GetCurrentProcess
+    // The pseudo handle that GetCurrentProcess returns.
     private const nint ThisProcess = -1;
 
     private static readonly int LimitsBytes = Environment.Is64BitProcess ? 144 : 112;

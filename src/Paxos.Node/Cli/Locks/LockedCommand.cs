@@ -114,7 +114,7 @@ internal sealed class LockedCommand : IDisposable
             (first, isCutShort) = (first ?? late, true);
         if (!held.IsHeld)
             return null;
-        // After a loss, the job must still end the orphans, which Kill does not find.
+        // Only while the lock is held. After a loss, the job must kill orphaned processes, which Process.Kill does not find.
         job?.Dismiss();
         return isCutShort && first is { } cause ? UnixSignals.ExitCodeBase + UnixSignals.NumberOf(cause) : process.ExitCode;
     }
