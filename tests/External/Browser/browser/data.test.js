@@ -55,7 +55,7 @@ async function open(hash = 'data') {
     page,
     button: (/** @type {string} */ name) => page.getByRole('button', { name, exact: true }),
     see: (/** @type {string | RegExp} */ text) => page.getByText(text).first().waitFor(),
-    prefix: page.getByLabel('Keys that begin with'),
+    prefix: page.getByRole('searchbox', { name: 'Keys that begin with' }),
     key: page.getByLabel('Key', { exact: true }),
     value: page.getByLabel('Value'),
     ttl: page.getByLabel('Delete it after'),

@@ -151,7 +151,7 @@ test('The first proposal of a name wins', async () => {
 test('A prefix is deleted after a confirmation', async () => {
   await Promise.all(['old/1', 'old/2', 'older'].map((key) => command(`set ${key} v`)));
   const { page, errors } = await browser.open(`${cluster.urls[0]}/#data`);
-  await page.getByLabel('Keys that begin with').fill('old/');
+  await page.getByRole('searchbox', { name: 'Keys that begin with' }).fill('old/');
   await page.getByRole('button', { name: 'Delete all of these' }).click();
   await page.getByRole('button', { name: 'Delete them' }).click();
   await page.getByText('Deleted registers: 2').waitFor();

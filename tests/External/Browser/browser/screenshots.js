@@ -44,7 +44,7 @@ await shoot('cluster', 900, async (page) => {
 });
 await Promise.all(load);
 await shoot('data', 640, async (page) => {
-  await page.getByLabel('Keys that begin with').fill('shop/');
+  await page.getByRole('searchbox', { name: 'Keys that begin with' }).fill('shop/');
   await page.getByRole('button', { name: 'shop/stock/tea' }).click();
   await page.getByLabel('Value').waitFor();
   await paxos('set', 'shop/prices/tea', '4.50', ...access);
