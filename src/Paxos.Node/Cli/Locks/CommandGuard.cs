@@ -5,34 +5,22 @@ using System.Text;
 
 namespace Paxos.Node.Cli;
 
-/// <summary>A shell that kills a command and its descendants if this process is killed. Only for Linux.</summary>
+/// <summary>A shell that kills a command and its descendants if this process is killed. Not for Windows.</summary>
 internal sealed class CommandGuard : IDisposable
 {
     private const string MarkVariable = "_PAXOS_GUARD";
 
-    // The script reads the command's process id, "ended" if only background processes are left, and an empty line at the end. If its
-    // input closes earlier, 'paxos lock' has died. The mark in $1 finds orphans, and a command whose id has not been sent yet.
-    // It stops each process before it lists the children, so that no new child can appear.
-    private const string Script = """
-        # This process kills the command of 'paxos lock' if 'paxos lock' is killed.
-        trap '' HUP INT QUIT TERM
-        PATH=/usr/bin:/bin:$PATH
-        command=
-        echo ready
-        exec >/dev/null 2>&1
-        end() {
-          kill -STOP "$1"
-          for child in $(cat /proc/"$1"/task/*/children); do end "$child"; done
-          kill -KILL "$1"
-        }
-        while read -r line; do
-          case $line in '') exit ;; ended) command= ;; *) command=$line ;; esac
-        done
-        [ -z "$command" ] || end "$command"
-        # Several scans, because the environment of a process reads as empty during an exec.
-        for scan in 1 2 3 4 5 6 7 8; do
-          for command in $(grep -lF "$1" /proc/[0-9]*/environ | cut -d/ -f3); do end "$command"; done
-        done
+    // The guard needs two lists of process ids: the children of a process, and the processes with a text in their environment. A
+    // container may lack ps and pgrep, and macOS has no /proc.
+    private const string ListsFromProc = """
+        children() { cat /proc/"$1"/task/*/children; }
+        marked() { grep -lF "$1" /proc/[0-9]*/environ | cut -d/ -f3; }
+        """;
+
+    // With grep instead of case, ps would list that grep too, because its arguments have the text.
+    private const string ListsFromPs = """
+        children() { pgrep -P "$1"; }
+        marked() { ps axeww -o pid= -o command= | while read -r id rest; do case $rest in *"$1"*) echo "$id" ;; esac; done; }
         """;
 
     private readonly Process shell;
@@ -44,12 +32,13 @@ internal sealed class CommandGuard : IDisposable
     public int Id => shell.Id;
 
     /// <summary>Starts the guard, and waits until Ctrl-C can no longer kill it. Returns null if /bin/sh cannot be started.</summary>
-    public static CommandGuard? TryStart()
+    public static CommandGuard? TryStart(bool readsProc)
     {
         try
         {
             var mark = Guid.NewGuid().ToString("N");
-            var shell = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", Script, "sh", mark])
+            var script = ScriptWith(readsProc ? ListsFromProc : ListsFromPs);
+            var shell = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", script, "sh", mark])
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
@@ -80,6 +69,32 @@ internal sealed class CommandGuard : IDisposable
         input.Dispose();
         shell.Dispose();
     }
+
+    // The script reads the command's process id, "ended" if only background processes are left, and an empty line at the end. If its
+    // input closes earlier, 'paxos lock' has died. The mark in $1 finds orphans, and a command whose id has not been sent yet.
+    // It stops each process before it lists the children, so that no new child can appear.
+    private static string ScriptWith(string lists) => $$"""
+        # This process kills the command of 'paxos lock' if 'paxos lock' is killed.
+        {{lists}}
+        trap '' HUP INT QUIT TERM
+        PATH=/usr/bin:/bin:$PATH
+        command=
+        echo ready
+        exec >/dev/null 2>&1
+        end() {
+          kill -STOP "$1"
+          for child in $(children "$1"); do end "$child"; done
+          kill -KILL "$1"
+        }
+        while read -r line; do
+          case $line in '') exit ;; ended) command= ;; *) command=$line ;; esac
+        done
+        [ -z "$command" ] || end "$command"
+        # Several scans, because the environment of a process reads as empty during an exec.
+        for scan in 1 2 3 4 5 6 7 8; do
+          for command in $(marked "{{MarkVariable}}=$1"); do end "$command"; done
+        done
+        """;
 
     private void Tell(string line)
     {

@@ -33,13 +33,13 @@ internal sealed class LockedCommand : IDisposable
         var start = new ProcessStartInfo(program, arguments);
         start.Environment["PAXOS_LOCK_NAME"] = name;
         start.Environment["PAXOS_LOCK_TOKEN"] = token.ToString(CultureInfo.InvariantCulture);
-        if (!OperatingSystem.IsWindows())
-            UnixSignals.RestoreBrokenPipeForChildren();
-        CommandGuard? guard = null;
         if (OperatingSystem.IsLinux())
-        {
             ProcessTree.KeepOrphans();
-            guard = CommandGuard.TryStart();
+        CommandGuard? guard = null;
+        if (!OperatingSystem.IsWindows())
+        {
+            UnixSignals.RestoreBrokenPipeForChildren();
+            guard = CommandGuard.TryStart(readsProc: OperatingSystem.IsLinux());
             guard?.Mark(start);
         }
         // After the start of the guard, which takes time. The terminal does not repeat a Ctrl-C for a command that starts later.
@@ -108,13 +108,14 @@ internal sealed class LockedCommand : IDisposable
                 Signal(UnixSignals.Kill);
             await (process.HasExited ? Task.Delay(pause) : Task.WhenAny(exited, Task.Delay(pause)));
         }
-        guard?.Dismiss();
+        guard?.Unwatch();
         // A signal to the whole process group may have ended the background processes before it could be passed on.
         if (!isWatched && signals.TryDequeue(out var late))
             (first, isCutShort) = (first ?? late, true);
         if (!held.IsHeld)
             return null;
-        // Only while the lock is held. After a loss, the job must kill orphaned processes, which Process.Kill does not find.
+        // Only while the lock is held. After a loss, the guard or the job must kill orphaned processes, which Process.Kill does not find.
+        guard?.Dismiss();
         job?.Dismiss();
         return isCutShort && first is { } cause ? UnixSignals.ExitCodeBase + UnixSignals.NumberOf(cause) : process.ExitCode;
     }

@@ -9,11 +9,13 @@ namespace Paxos.Node.Tests.Cli;
 public sealed class CommandGuardTests
 {
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_command_and_its_child_are_killed_whether_or_not_the_guard_knows_the_id(bool knowsId)
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public async Task A_command_and_its_child_are_killed_whether_or_not_the_guard_knows_the_id(bool knowsId, bool readsProc)
     {
-        using var guard = CommandGuard.TryStart()!;
+        using var guard = CommandGuard.TryStart(readsProc)!;
         using var command = await StartAsync(guard);
         if (knowsId)
             guard.Watch(command.Id);
@@ -26,11 +28,13 @@ public sealed class CommandGuardTests
         Assert.Equal(UnixSignals.ExitCodeBase + UnixSignals.Kill, command.ExitCode);
     }
 
-    [Fact]
-    public async Task A_guard_without_an_id_leaves_the_commands_of_other_guards_alone()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_guard_without_an_id_leaves_the_commands_of_other_guards_alone(bool readsProc)
     {
-        using var guard = CommandGuard.TryStart()!;
-        using var otherGuard = CommandGuard.TryStart()!;
+        using var guard = CommandGuard.TryStart(readsProc)!;
+        using var otherGuard = CommandGuard.TryStart(readsProc)!;
         using var command = await StartAsync(otherGuard);
         var guardFolder = $"/proc/{guard.Id}";
 
