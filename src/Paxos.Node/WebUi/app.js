@@ -11,6 +11,12 @@ const timeoutMs = 12_000;
 /** How long a node may take to answer the probe before a change, if another node can be asked. */
 const probeMs = 3000;
 
+/** For 2 seconds, a node assumes that a change has no retry yet. The margin covers the resolution of the clocks. */
+const freshMs = 2100;
+
+/** @param {number} ms */
+const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
 /** A request that did not succeed. If a node has answered, the message is its own explanation. */
 export class ApiError extends Error {
   /**
@@ -96,17 +102,23 @@ export class App {
     const method = options.method ?? 'GET';
     // A scenario changes nothing.
     const isChange = method !== 'GET' && !path.startsWith('/v1/scenarios');
-    const mayRepeat = !isChange || new Headers(options.headers).has('Idempotency-Key');
+    const hasKey = new Headers(options.headers).has('Idempotency-Key');
     /** @type {Response | undefined} */
     let refusal;
     /** @type {number | undefined} When the first copy of a change was sent that got no answer. */
     let lostAt;
     const nodes = [...this.#addresses];
     for (const node of nodes) {
-      if (isChange && !await this.#answers(node, node === nodes.at(-1) ? timeoutMs : probeMs))
+      // Without this wait, the log could apply the retry, forget its key, and then apply a delayed first copy too.
+      if (lostAt !== undefined)
+        await pause(lostAt + freshMs - performance.now());
+      const probe = isChange ? await this.#probe(node, node === nodes.at(-1) ? timeoutMs : probeMs) : new Headers();
+      if (probe === undefined)
         continue;
-      const [sentAt, headers] = [performance.now(), new Headers(options.headers)];
-      // The node then does not apply the change if it may have forgotten the key.
+      const [sentAt, headers, clock] = [performance.now(), new Headers(options.headers), probe.get('Paxos-Clock')];
+      // With these headers, the node does not apply the change if it may have forgotten the key.
+      if (hasKey && clock !== null)
+        headers.set('Paxos-Clock', clock);
       if (lostAt !== undefined)
         headers.set('Paxos-Repeated-Within', `${Math.ceil(sentAt - lostAt)}`);
       try {
@@ -129,7 +141,7 @@ export class App {
           throw error;
         if (isChange)
           lostAt ??= sentAt;
-        if (!mayRepeat)
+        if (isChange && !hasKey)
           break;
       }
     }
@@ -161,11 +173,14 @@ export class App {
   }
 
   /**
+   * Returns the headers of the node's answer, or undefined if it gives none.
    * @param {string} node
    * @param {number} patienceMs
    */
-  #answers(node, patienceMs) {
-    return this.ask(node, '/health/live', {}, patienceMs).then((response) => response.arrayBuffer()).then(() => true, () => false);
+  #probe(node, patienceMs) {
+    return this.ask(node, '/health/live', {}, patienceMs)
+      .then((response) => response.arrayBuffer().then(() => response.headers))
+      .catch(() => undefined);
   }
 
   /**

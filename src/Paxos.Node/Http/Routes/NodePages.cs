@@ -44,13 +44,13 @@ internal sealed class NodePages(Func<NodeStatus> status)
         // The browser then also uses the visitor's client certificate.
         headers.AccessControlAllowCredentials = "true";
         headers.AccessControlExposeHeaders = $"ETag, {DecisionRoute.DecidedHeader}, {RegisterRoutes.TtlHeader}, "
-            + $"{RequestInputs.WarningHeader}, {RegisterRoutes.SessionHeader}";
+            + $"{RequestInputs.WarningHeader}, {RegisterRoutes.SessionHeader}, {RepeatHeaders.Clock}";
         headers.Vary = "Origin";
         if (!HttpMethods.IsOptions(context.Request.Method) || StringValues.IsNullOrEmpty(context.Request.Headers.AccessControlRequestMethod))
             return false;
         headers.AccessControlAllowMethods = "GET, PUT, POST, DELETE";
         headers.AccessControlAllowHeaders = $"Authorization, Content-Type, If-Match, If-None-Match, {RepeatHeaders.IdempotencyKey}, "
-            + $"{RegisterWatch.LastEventId}, {RepeatHeaders.RepeatedWithin}";
+            + $"{RegisterWatch.LastEventId}, {RepeatHeaders.RepeatedWithin}, {RepeatHeaders.Clock}";
         headers.AccessControlMaxAge = MaxAge;
         context.Response.StatusCode = StatusCodes.Status204NoContent;
         return true;

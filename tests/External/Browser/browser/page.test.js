@@ -206,6 +206,28 @@ test('The page can be used with the keyboard alone', async () => {
   assert.equal(await command('get typed'), 'text\n');
 });
 
+test('A save whose connection breaks is repeated at another node, once the first copy is no longer fresh', async () => {
+  const { page } = await browser.open(`${cluster.urls[0]}/#data`);
+  /** @type {Record<string, string>[]} */
+  const copies = [];
+  await page.route('**/v1/registers/repeated', (route) => {
+    const isFirstCopy = route.request().method() === 'PUT' && copies.push(route.request().headers()) === 1;
+    return isFirstCopy ? route.abort() : route.continue();
+  });
+  // The page knows the other nodes from their status.
+  await page.getByRole('link', { name: 'Cluster' }).click();
+  await page.getByText('All nodes that are up hear each other.').waitFor();
+  await page.getByRole('link', { name: 'Data' }).click();
+  await page.getByRole('button', { name: 'New register' }).click();
+  await page.getByLabel('Key', { exact: true }).fill('repeated');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.getByText('Saved as version').waitFor();
+
+  assert.deepEqual(copies.map((headers) => 'paxos-clock' in headers), [true, true]);
+  assert.deepEqual(copies.map((headers) => Number(headers['paxos-repeated-within']) >= 2000), [false, true]);
+  await page.close();
+});
+
 test('No view is wider than a phone', async () => {
   const { page } = await browser.open(cluster.urls[0], { viewport: { width: 360, height: 740 }, isMobile: true, hasTouch: true });
   for (const view of ['cluster', 'data', 'data/decisions', 'data/locks', 'data/znodes', 'operate']) {
