@@ -15,6 +15,7 @@ internal sealed class CallSender(
     // Each member has its own queue, so that a slow one holds up no calls for another.
     private readonly Queue<PendingCall> forHome = new();
     private readonly Dictionary<SelectedMember, Queue<PendingCall>> forDetours = [];
+    private readonly Platform platform = Platform.Of(context.System);
     private readonly ulong writer = (ulong)Platform.Of(context.System).Random.NextInt64(1, long.MaxValue);
     private readonly string certificate = Tls.Of(context.System) is { } tls ? CallerName.Of(tls.Certificate) : "";
 
@@ -86,15 +87,18 @@ internal sealed class CallSender(
         var nowMs = (ulong)now.TotalMilliseconds;
         while (waiting.Count > 0 && member.Pacing.MayStart(member.Untaken, nowMs))
         {
-            var message = NewWithCalls();
+            var (message, freshMs) = (NewWithCalls(), long.MaxValue);
             foreach (var call in Batches.Next(waiting, static call => call.Bytes))
             {
                 call.IsWaiting = false;
                 if (pending.Contains(call) && CopyFor(member, call, now) is { } copy)
+                {
                     message.Items.Add(copy);
+                    freshMs = Math.Min(freshMs, FreshMsOf(call));
+                }
             }
             if (message.Items.Count > 0)
-                Send(message, member, nowMs);
+                Send(message, member, nowMs, freshMs);
         }
         var dueMs = waiting.Count > 0 ? member.Pacing.HeldUntilMs(member.Untaken) : null;
         return dueMs is null ? null : TimeSpan.FromMilliseconds(dueMs.Value - nowMs);
@@ -105,7 +109,7 @@ internal sealed class CallSender(
         call.Hedge = (member.Address, now);
         var message = NewWithCalls();
         message.Items.Add(Repeat(call, now));
-        Send(message, member, (ulong)now.TotalMilliseconds);
+        Send(message, member, (ulong)now.TotalMilliseconds, FreshMsOf(call));
     }
 
     /// <summary>Sends these calls to a second member too. Each of them must be safe to run twice.</summary>
@@ -168,9 +172,13 @@ internal sealed class CallSender(
         };
     }
 
-    private void Send(Proto.Calls message, SelectedMember member, ulong nowMs)
+    // The time until the app's own caller may send a retry. It is negative if the call has waited for longer.
+    private long FreshMsOf(PendingCall call) => call.FreshUntilMs is { } untilMs ? untilMs - platform.NowMs : long.MaxValue;
+
+    private void Send(Proto.Calls message, SelectedMember member, ulong nowMs, long freshMs)
     {
-        message.FreshUntilMs = member.ClockMs + (ulong)Fresh.TotalMilliseconds;
+        // To a member, 0 means that the message is never late.
+        message.FreshUntilMs = (ulong)Math.Max(1, (long)member.ClockMs + Math.Min(freshMs, (long)Fresh.TotalMilliseconds));
         message.LateRepeatedWithinMs = RepeatedWithinMs;
         (message.Writer, message.EndedThrough, message.SentAfterMs) = (writer, pending.EndedThrough, member.ClockMs);
         message.Number = ++LastMessage;

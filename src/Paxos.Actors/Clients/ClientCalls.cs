@@ -128,13 +128,18 @@ internal sealed class ClientCalls
     }
 
     /// <summary>Sends a command to a member, and returns the machine's result.</summary>
-    public async Task<Value> ApplyAsync(Proto.Call command, string? idempotencyKey, ulong generation, CancellationToken ct)
+    public async Task<Value> ApplyAsync(Proto.Call command, string? idempotencyKey, CallOptions options, CancellationToken ct)
     {
         LogCalls.CheckKey(idempotencyKey);
         command.IdempotencyKey = idempotencyKey ?? "";
-        command.Generation = generation;
-        var mayRepeat = idempotencyKey is not null;
-        var reply = Spans.AreWanted ? TraceAsync(Spans.Apply, command, mayRepeat, ct) : CallAsync(command, mayRepeat, ct);
+        command.Generation = options.Generation;
+        var hasKey = idempotencyKey is not null;
+        command.RepeatedWithinMs = hasKey ? options.LookBackMs(Sessions.Platform, Sessions.OperationTimeout) : 0;
+        // A call that is marked as repeated may arrive at any time.
+        var freshUntilMs = hasKey && command.RepeatedWithinMs == 0 ? options.FreshUntilMs : null;
+        var reply = Spans.AreWanted
+            ? TraceAsync(Spans.Apply, command, mayRepeat: hasKey, ct, freshUntilMs)
+            : CallAsync(command, mayRepeat: hasKey, ct, freshUntilMs: freshUntilMs);
         return CallContract.ResultOf(await reply.ConfigureAwait(false));
     }
 
@@ -161,13 +166,14 @@ internal sealed class ClientCalls
         ? TraceAsync(Spans.Read, question, mayRepeat: true, ct)
         : CallAsync(question, mayRepeat: true, ct);
 
-    private async Task<Proto.Reply> TraceAsync(string name, Proto.Call call, bool mayRepeat, CancellationToken ct)
+    private async Task<Proto.Reply> TraceAsync(
+        string name, Proto.Call call, bool mayRepeat, CancellationToken ct, long? freshUntilMs = null)
     {
         using var span = Spans.BeginCall(name);
         call.TraceParent = span?.TraceParent() ?? "";
         try
         {
-            return await CallAsync(call, mayRepeat, ct).ConfigureAwait(false);
+            return await CallAsync(call, mayRepeat, ct, freshUntilMs: freshUntilMs).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -178,14 +184,14 @@ internal sealed class ClientCalls
 
     /// <param name="mayRepeat">True if the call may run twice, so that it can be sent to another member.</param>
     public async Task<Proto.Reply> CallAsync(
-        Proto.Call call, bool mayRepeat, CancellationToken ct, bool isLimited = true, bool isRenewal = false)
+        Proto.Call call, bool mayRepeat, CancellationToken ct, bool isLimited = true, bool isRenewal = false, long? freshUntilMs = null)
     {
         ct.ThrowIfCancellationRequested();
         ThrowIfEnded();
         // The other commands renew or close something, which may happen twice. A number says nothing of a copy that another process sent.
         call.IsNumbered = isLimited && call.RepeatedWithinMs == 0
             && call.CallCase is Proto.Call.CallOneofCase.Command or Proto.Call.CallOneofCase.MachineCommand;
-        var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal };
+        var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal, FreshUntilMs = freshUntilMs };
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);
         await using var whenEnded = ended.UnsafeRegister(

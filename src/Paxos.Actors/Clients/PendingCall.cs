@@ -36,6 +36,9 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <inheritdoc cref="Log.CallOptions.IsRenewal"/>
     public bool IsRenewal { get; init; }
 
+    /// <inheritdoc cref="Log.CallOptions.FreshUntilMs"/>
+    public long? FreshUntilMs { get; init; }
+
     public int Bytes { get; } = call.CalculateSize();
 
     public Task<Proto.Reply> Done => done.Task;

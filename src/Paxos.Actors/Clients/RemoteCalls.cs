@@ -23,15 +23,12 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) };
-        // The call may wait in this client before it is sent.
-        if (idempotencyKey is not null && options.RepeatedWithinMs > 0)
-            call.RepeatedWithinMs = options.RepeatedWithinMs + (ulong)Context.OperationTimeout.TotalMilliseconds;
         if (command is RegisterCommand.Put { KeepsLifetime: true })
-            return KeepingAsync(client.ApplyAsync(call, idempotencyKey, options.Generation, ct));
+            return KeepingAsync(client.ApplyAsync(call, idempotencyKey, options, ct));
         // These commands are safe to retry at another member.
         return command.IsUrgent
             ? client.SendAsync(call, isLimited: false, command.IsRenewal, ct)
-            : client.ApplyAsync(call, idempotencyKey, options.Generation, ct);
+            : client.ApplyAsync(call, idempotencyKey, options, ct);
     }
 
     public Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) => client.RevokeAsync(machine: "", generation, ct);
@@ -85,7 +82,7 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
         var call = new Proto.Call { MachineCommand = ToProto(command) };
         return options.IsRenewal
             ? client.SendAsync(call, isLimited: false, isRenewal: true, ct)
-            : client.ApplyAsync(call, idempotencyKey, options.Generation, ct);
+            : client.ApplyAsync(call, idempotencyKey, options, ct);
     }
 
     public Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) => client.RevokeAsync(name, generation, ct);

@@ -1,3 +1,4 @@
+using Paxos.Actors.Platforms;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
@@ -8,11 +9,25 @@ internal readonly record struct CallOptions
     /// <summary>The caller may have sent the same call through another node within this time before now. 0: it has not.</summary>
     public ulong RepeatedWithinMs { get; init; }
 
+    /// <summary>
+    /// From this <see cref="Platform.NowMs"/> on, the caller may retry through another node, and the retry may overtake this
+    /// call. Null: the caller has not said.
+    /// </summary>
+    public long? FreshUntilMs { get; init; }
+
     /// <summary>See <see cref="Command.Revoke"/>. 0: the command cannot be revoked.</summary>
     public ulong Generation { get; init; }
 
     /// <summary>The command only extends a deadline. It may be applied more than once, and must not wait for a single member.</summary>
     public bool IsRenewal { get; init; }
+
+    /// <summary>Returns how far the log must look back for a forgotten copy of this call. 0: there is no other copy yet.</summary>
+    /// <param name="timeout">How long the call may still wait. The log looks back from the moment when it applies the command.</param>
+    public ulong LookBackMs(Platform platform, TimeSpan timeout)
+    {
+        var lateMs = FreshUntilMs is { } untilMs ? (ulong)Math.Max(0, platform.NowMs - untilMs) : 0;
+        return Math.Max(RepeatedWithinMs, lateMs) is > 0 and var ms ? ms + (ulong)timeout.TotalMilliseconds : 0;
+    }
 }
 
 /// <summary>The log of a state machine, or all logs of the registers.</summary>

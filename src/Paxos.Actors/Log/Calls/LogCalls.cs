@@ -119,12 +119,11 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         return await AskAsync(done => client.Tell(new SessionCommand(command, done)), null, ct).ConfigureAwait(false);
     }
 
-    // The log looks back from the moment when it applies the command, which may take until the deadline.
     private LogCommand NewCommand(Value command, string? key, CallOptions options, Completion done) =>
         new(command, key, done)
         {
             Generation = options.Generation,
-            RepeatedWithinMs = options.RepeatedWithinMs is > 0 and var ms ? ms + (ulong)settings.OperationTimeout.TotalMilliseconds : 0,
+            RepeatedWithinMs = options.LookBackMs(settings.Platform, settings.OperationTimeout),
         };
 
     // These are separate methods, so that calls without a trace allocate no closures.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Paxos.Actors.Log;
+using Paxos.Actors.Platforms;
 
 namespace Paxos.AspNetCore.Http;
 
@@ -26,7 +27,7 @@ internal static class RepeatHeaders
     /// <summary>The headers of a write that a client may repeat.</summary>
     public static IReadOnlyList<string> WithKey { get; } = [IdempotencyKey, RepeatedWithin, Clock];
 
-    public static string ReadClock() => Process + Environment.TickCount64.ToString(CultureInfo.InvariantCulture);
+    public static string ReadClock() => Process + Platform.Real.NowMs.ToString(CultureInfo.InvariantCulture);
 
     public static void AddClock(IHeaderDictionary response) => response[Clock] = ReadClock();
 
@@ -34,17 +35,18 @@ internal static class RepeatHeaders
     /// <exception cref="ArgumentException">A header is malformed.</exception>
     public static CallOptions OptionsOf(HttpContext context)
     {
-        var (repeated, ageMs) = (context.Request.Headers[RepeatedWithin], AgeMsOf(context.Request.Headers[Clock]));
+        var (repeated, readAtMs) = (context.Request.Headers[RepeatedWithin], TimeOf(context.Request.Headers[Clock]));
         if (repeated.Count == 0)
-            return ageMs > FreshMs ? new CallOptions { RepeatedWithinMs = (ulong)ageMs } : default;
+            return new CallOptions { FreshUntilMs = readAtMs + FreshMs };
+        var ageMs = (Platform.Real.NowMs - readAtMs) ?? 0;
         return uint.TryParse($"{repeated}".Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var withinMs)
             ? new CallOptions { RepeatedWithinMs = Math.Max(1, withinMs + (ulong)ageMs) }
             : throw new ArgumentException($"{RepeatedWithin}: give it once, with a whole number of milliseconds.");
     }
 
-    private static long AgeMsOf(string? reading) =>
+    private static long? TimeOf(string? reading) =>
         reading?.StartsWith(Process, StringComparison.Ordinal) == true
         && long.TryParse(reading.AsSpan(Process.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var thenMs)
-            ? Math.Max(0, Environment.TickCount64 - thenMs)
-            : 0;
+            ? Math.Min(thenMs, Platform.Real.NowMs)
+            : null;
 }

@@ -319,6 +319,46 @@ public sealed class PaxosClientActorSpec
         }
     });
 
+    [Theory]
+    [InlineData(2_000, 51_125UL, 0UL)]
+    [InlineData(300, 50_300UL, 0UL)]
+    [InlineData(0, 50_000UL, 0UL)]
+    [InlineData(-700, 51_125UL, 6_700UL)]
+    public Task A_write_is_fresh_until_its_caller_may_retry(int leftMs, ulong untilMs, ulong withinMs) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1") { ClockMs = 50_000 };
+        var registers = (ReplicatedRegisters)Client(cluster, [a]).Registers;
+        await CallsGoToAsync(registers, a);
+        a.Clear();
+
+        await FreshFor(registers, leftMs).WriteAsync("lamp", Blue, idempotencyKey: "k");
+
+        var call = Assert.Single(a.Got);
+        Assert.Equal((untilMs, withinMs, withinMs == 0), (a.LastWithCalls!.FreshUntilMs, call.RepeatedWithinMs, call.IsNumbered));
+    });
+
+    [Fact]
+    public Task A_write_that_is_resent_after_its_caller_may_have_retried_arrives_late() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var (a, b) = (new FakeMember(cluster, "m1"), new FakeMember(cluster, "m2") { ClockMs = 50_000 });
+        (a.Leader, b.Leader) = (a.Address, a.Address);
+        var registers = (ReplicatedRegisters)Client(cluster, [a, b]).Registers;
+        await CallsGoToAsync(registers, a);
+        a.Answer = _ => null;
+        var write = FreshFor(registers, 20).WriteAsync("lamp", Blue, idempotencyKey: "k");
+        await GotAsync(a, 1);
+        await VirtualTime.DelayAsync(3 * Moment);
+        b.Clear();
+
+        await cluster.CrashAsync(a.Name);
+        await write;
+
+        Assert.True(Assert.Single(b.Got).IsNumbered);
+        Assert.InRange(b.LastWithCalls!.FreshUntilMs, 1UL, b.ClockMs - 1);
+    });
+
     [Fact]
     public Task A_late_reply_does_not_select_a_member_before_its_clock_is_known() => VirtualTime.RunAsync(async () =>
     {
@@ -339,6 +379,9 @@ public sealed class PaxosClientActorSpec
 
         Assert.Equal(51_125UL, a.LastWithCalls!.FreshUntilMs);
     });
+
+    private static ReplicatedRegisters FreshFor(ReplicatedRegisters registers, int ms) =>
+        registers.With(new() { FreshUntilMs = registers.Context.Platform.NowMs + ms });
 
     // Sends as many messages as the client may send without an answer.
     private static async Task<(FakeMember Member, IRegisterStore Registers, List<Task<Written>> Calls)> AllUnderWayAsync(
