@@ -87,15 +87,21 @@ internal sealed class CallSender(
         var nowMs = (ulong)now.TotalMilliseconds;
         while (waiting.Count > 0 && member.Pacing.MayStart(member.Untaken, nowMs))
         {
-            var (message, freshMs) = (NewWithCalls(), long.MaxValue);
+            var (message, freshMs) = (NewWithCalls(), 0L);
             foreach (var call in Batches.Next(waiting, static call => call.Bytes))
             {
                 call.IsWaiting = false;
-                if (pending.Contains(call) && CopyFor(member, call, now) is { } copy)
+                if (!pending.Contains(call) || CopyFor(member, call, now) is not { } copy)
+                    continue;
+                // A member takes all calls of a message for equally late, and the log may refuse a late call.
+                var ownMs = FreshMsOf(call);
+                if (ownMs != freshMs && message.Items.Count > 0)
                 {
-                    message.Items.Add(copy);
-                    freshMs = Math.Min(freshMs, FreshMsOf(call));
+                    Send(message, member, nowMs, freshMs);
+                    message = NewWithCalls();
                 }
+                freshMs = ownMs;
+                message.Items.Add(copy);
             }
             if (message.Items.Count > 0)
                 Send(message, member, nowMs, freshMs);
@@ -172,13 +178,14 @@ internal sealed class CallSender(
         };
     }
 
-    // The time until the app's own caller may send a retry. It is negative if the call has waited for longer.
-    private long FreshMsOf(PendingCall call) => call.FreshUntilMs is { } untilMs ? untilMs - platform.NowMs : long.MaxValue;
+    // The time until this client or the app's own caller may send a retry. It is negative if the call has waited for longer.
+    private long FreshMsOf(PendingCall call) =>
+        Math.Min((long)Fresh.TotalMilliseconds, call.FreshUntilMs is { } untilMs ? untilMs - platform.NowMs : long.MaxValue);
 
     private void Send(Proto.Calls message, SelectedMember member, ulong nowMs, long freshMs)
     {
         // To a member, 0 means that the message is never late.
-        message.FreshUntilMs = (ulong)Math.Max(1, (long)member.ClockMs + Math.Min(freshMs, (long)Fresh.TotalMilliseconds));
+        message.FreshUntilMs = (ulong)Math.Max(1, (long)member.ClockMs + freshMs);
         message.LateRepeatedWithinMs = RepeatedWithinMs;
         (message.Writer, message.EndedThrough, message.SentAfterMs) = (writer, pending.EndedThrough, member.ClockMs);
         message.Number = ++LastMessage;

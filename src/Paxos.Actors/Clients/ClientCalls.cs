@@ -134,7 +134,8 @@ internal sealed class ClientCalls
         command.IdempotencyKey = idempotencyKey ?? "";
         command.Generation = options.Generation;
         var hasKey = idempotencyKey is not null;
-        command.RepeatedWithinMs = hasKey ? options.LookBackMs(Sessions.Platform, Sessions.OperationTimeout) : 0;
+        // The call may wait in this client, and then in the member.
+        command.RepeatedWithinMs = hasKey ? options.LookBackMs(Sessions.Platform, 2 * Sessions.OperationTimeout) : 0;
         // A call that is marked as repeated may arrive at any time.
         var freshUntilMs = hasKey && command.RepeatedWithinMs == 0 ? options.FreshUntilMs : null;
         var reply = Spans.AreWanted

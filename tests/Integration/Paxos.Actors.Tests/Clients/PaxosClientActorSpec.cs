@@ -323,7 +323,7 @@ public sealed class PaxosClientActorSpec
     [InlineData(2_000, 51_125UL, 0UL)]
     [InlineData(300, 50_300UL, 0UL)]
     [InlineData(0, 50_000UL, 0UL)]
-    [InlineData(-700, 51_125UL, 6_700UL)]
+    [InlineData(-700, 51_125UL, 12_700UL)]
     public Task A_write_is_fresh_until_its_caller_may_retry(int leftMs, ulong untilMs, ulong withinMs) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create();
@@ -336,6 +336,23 @@ public sealed class PaxosClientActorSpec
 
         var call = Assert.Single(a.Got);
         Assert.Equal((untilMs, withinMs, withinMs == 0), (a.LastWithCalls!.FreshUntilMs, call.RepeatedWithinMs, call.IsNumbered));
+    });
+
+    [Fact]
+    public Task A_write_that_is_soon_late_does_not_make_the_next_one_late() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var (a, registers, _) = await AllUnderWayAsync(cluster);
+        var before = a.Messages;
+        a.Answer = Succeed;
+        // Both wait for the member, and then leave together.
+        var old = FreshFor((ReplicatedRegisters)registers, 20).WriteAsync("lamp", Blue, idempotencyKey: "old");
+        var young = registers.WriteAsync("lamp", Blue, idempotencyKey: "young");
+        a.IsSilent = false;
+
+        await Task.WhenAll(old, young);
+
+        Assert.Equal((before + 2, a.ClockMs + 1_125), (a.Messages, a.LastWithCalls!.FreshUntilMs));
     });
 
     [Fact]
