@@ -96,11 +96,13 @@ daemon_outlives_wrapper() {
 orphan_ends_with_lost_lock() { # stops all nodes
   write_script orphan
   write_script holder
-  wine "$program" lock lost --endpoints "${url[a]}" --timeout 15 -- cmd /c 'cmd /c start /b cmd /c orphan.bat & holder.bat' \
-    >>lock.log 2>&1 </dev/null &
+  printf '%s\r\n' 'cmd /c start /b cmd /c orphan.bat' holder.bat >both.bat
+  # Wine tells the exit code of a killed process only to other Windows programs.
+  printf '%s\r\n' '@echo off' "%1 lock lost --endpoints ${url[a]} --timeout 15 -- cmd /c both.bat" 'echo exit code %errorlevel%' >lost.bat
+  wine cmd /c lost.bat "Z:${program//\//\\}" >>lock.log 2>&1 </dev/null &
   pid[lock]=$!
   eventually test -s orphan.count -a -s holder.count && script_runs orphan && crash a b c && eventually script_has_ended orphan \
-    && eventually grep -q "the lock 'lost' was lost" lock.log
+    && eventually grep -q 'exit code 125' lock.log && grep -q "the lock 'lost' was lost" lock.log
 }
 
 for id in a b c; do start $id $id $members; done

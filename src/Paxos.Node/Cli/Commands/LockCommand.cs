@@ -98,6 +98,7 @@ internal static class LockCommand
             await run.Error.WriteLineAsync(
                 $"{run.Name}: the lock '{name}' was lost, so the command was ended. Does a majority of the nodes run ('paxos status'), "
                 + "and does your user still have the permission?");
+            command.EndAfterLoss();
             return ExitCode.LockLost;
         }
         catch (NotAppliedException e) when (e.Reason is NotAppliedReason.Forbidden or NotAppliedReason.QuotaExceeded)

@@ -40,6 +40,9 @@ internal sealed class CommandJob
     /// <summary>Lets the remaining processes outlive this one. Call it before the lock is released.</summary>
     public void Dismiss() => SetFlags(AllowsBreakaway);
 
+    /// <summary>Kills all processes of the job, including this one.</summary>
+    public void Kill(int exitCode) => _ = TerminateJobObject(handle, exitCode);
+
     private bool SetFlags(uint flags)
     {
         var limits = new uint[LimitsBytes / sizeof(uint)];
@@ -55,4 +58,7 @@ internal sealed class CommandJob
 
     [DllImport("kernel32")]
     private static extern bool AssignProcessToJobObject(nint job, nint process);
+
+    [DllImport("kernel32")]
+    private static extern bool TerminateJobObject(nint job, int exitCode);
 }

@@ -120,6 +120,9 @@ internal sealed class LockedCommand : IDisposable
         return isCutShort && first is { } cause ? UnixSignals.ExitCodeBase + UnixSignals.NumberOf(cause) : process.ExitCode;
     }
 
+    /// <summary>On Windows, kills the command's orphans and this process, so that no release lets the next holder in earlier.</summary>
+    public void EndAfterLoss() => job?.Kill(ExitCode.LockLost);
+
     public void Dispose()
     {
         guard?.Dispose();
