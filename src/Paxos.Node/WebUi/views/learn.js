@@ -211,7 +211,6 @@ class Learn {
    * @param {(player: Player) => number} moment Returns the moment that is shown first.
    */
   #show(runs, moment) {
-    const speed = this.#player?.speed ?? 1;
     this.#player?.end();
     this.#problem.textContent = '';
     this.#selected = {};
@@ -219,7 +218,7 @@ class Learn {
     this.#columns.classList.toggle('both', runs.length > 1);
     this.#theatre.replaceChildren(...stages.map((stage) => h('div', {}, this.#heading(stage.run), h('p', { class: 'verdict' }), stage.root)));
     this.#player = new Player(stages, () => this.#update(), () => this.#getMore());
-    this.#player.speed = speed;
+    this.#player.speed = Number(this.#speed.value);
     this.#player.seek(moment(this.#player));
   }
 

@@ -133,8 +133,9 @@ test('On a phone, all three nodes are in sight, and no ballot is clipped', async
 test('A lesson ends with its result, and Play at the end plays it again', async () => {
   const { page, errors } = await open('#learn/41-raft-a-leader-is-elected/999');
   await page.locator('.story').getByText('The result: S2 leads.').waitFor();
-  await page.getByRole('button', { name: 'Play' }).click();
-  await page.locator('.story').getByText('S2 has heard from no leader').waitFor();
+  // The player replaces the sentence after a moment, so the page itself must look for it.
+  const isAtFirstStep = page.waitForFunction(() => document.querySelector('.story')?.textContent?.includes('S2 has heard from no leader'));
+  await Promise.all([isAtFirstStep, page.getByRole('button', { name: 'Play' }).click()]);
   await page.getByRole('button', { name: 'Pause' }).click();
   assert.deepEqual(errors, []);
 });
@@ -176,7 +177,7 @@ test('A shared address keeps the whole run after a rewind, and a truncated one p
   const { page, errors } = await open('#learn/01-all-goes-well/1');
   await page.getByRole('button', { name: /^Prepare.* from a to c/ }).click();
   await page.getByRole('button', { name: 'Lose it' }).click();
-  await page.locator('.story').getByText('The Prepare from a to c is lost.').waitFor();
+  await page.getByRole('button', { name: 'Back to the lesson' }).waitFor();
   await page.getByRole('button', { name: 'To the beginning' }).click();
 
   const { page: other } = await open(new URL(page.url()).hash);

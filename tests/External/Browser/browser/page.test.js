@@ -233,6 +233,7 @@ test('No view is wider than a phone', async () => {
   for (const view of ['cluster', 'data', 'data/decisions', 'data/locks', 'data/znodes', 'operate']) {
     await page.goto(`${cluster.urls[0]}/#${view}`);
     await page.locator('main .panel').first().waitFor();
+    await page.getByText('Loading…').first().waitFor({ state: 'hidden' });
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, view);
   }
 });
