@@ -109,8 +109,9 @@ internal static class WriteCommands
             if (mustAsk)
             {
                 var read = await client.ReadAsync(endpoint, key, Consistency.Linearizable, token);
+                // No write has been sent yet, so a read without a result leaves nothing unknown.
                 if (read is not (Answer.Found or Answer.Absent))
-                    return read;
+                    return read is Answer.Unknown unknown ? new Answer.Refused(unknown.Detail) : read;
                 var found = read as Answer.Found;
                 (mustAsk, options) = (false, found is { CanKeepLifetime: true } ? options : options.PassingOn(found?.Ttl, found?.Session));
             }

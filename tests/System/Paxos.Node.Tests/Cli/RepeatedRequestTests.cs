@@ -79,6 +79,27 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
         Assert.Contains($"HTTP {status}", run.Error);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_compare_and_set_is_certainly_not_written_if_its_read_gets_no_result(bool answers)
+    {
+        var methods = new HashSet<string>();
+        await using var proxy = await ProxyAsync(async context =>
+        {
+            methods.Add(context.Request.Method);
+            if (answers)
+                await new Problem(503, Problem.NoLeader, "No leader", "Nothing was proposed.").WriteAsync(context);
+            else
+                context.Abort();
+        });
+
+        var run = await RunAsync("cas k/1 1 cli", proxy.Urls.Single());
+
+        Assert.Equal((ExitCode.Refused, "GET"), (run.ExitCode, Assert.Single(methods)));
+        Assert.Contains("not written, for certain", run.Error);
+    }
+
     [Fact]
     public async Task A_repetition_after_the_error_of_a_proxy_gets_the_first_result_while_the_key_is_kept()
     {
