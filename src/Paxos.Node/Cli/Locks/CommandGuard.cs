@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 
 namespace Paxos.Node.Cli;
@@ -26,6 +25,7 @@ internal sealed class CommandGuard : IDisposable
     private readonly Process shell;
     private readonly Stream input;
     private readonly string mark;
+    private string watched = "";
 
     private CommandGuard(Process shell, string mark) => (this.shell, input, this.mark) = (shell, shell.StandardInput.BaseStream, mark);
 
@@ -56,10 +56,14 @@ internal sealed class CommandGuard : IDisposable
     /// <summary>Marks the environment of a command, so that the guard finds its processes without their ids.</summary>
     public void Mark(ProcessStartInfo command) => command.Environment[MarkVariable] = mark;
 
-    public void Watch(int command) => Tell(command.ToString(CultureInfo.InvariantCulture));
-
-    /// <summary>Tells the guard to forget the command's id. It still guards the background processes.</summary>
-    public void Unwatch() => Tell("ended");
+    /// <summary>Replaces the ids that the guard would kill. Leave out an ended process, because another one may get its id.</summary>
+    public void Watch(params IEnumerable<int> processes)
+    {
+        var ids = string.Join(' ', processes);
+        if (ids != watched)
+            Tell($"watch {ids}");
+        watched = ids;
+    }
 
     /// <summary>Tells the guard that the lock is about to be released, so that it exits without killing anything.</summary>
     public void Dismiss() => Tell("");
@@ -70,15 +74,15 @@ internal sealed class CommandGuard : IDisposable
         shell.Dispose();
     }
 
-    // The script reads the command's process id, "ended" if only background processes are left, and an empty line at the end. If its
-    // input closes earlier, 'paxos lock' has died. The mark in $1 finds orphans, and a command whose id has not been sent yet.
+    // The script reads lines with the ids to watch, and an empty line at the end. If its input closes earlier, 'paxos lock' has died.
+    // The mark in $1 finds the processes whose ids have not been sent.
     // It stops each process before it lists the children, so that no new child can appear.
     private static string ScriptWith(string lists) => $$"""
         # This process kills the command of 'paxos lock' if 'paxos lock' is killed.
         {{lists}}
         trap '' HUP INT QUIT TERM
         PATH=/usr/bin:/bin:$PATH
-        command=
+        watched=
         echo ready
         exec >/dev/null 2>&1
         end() {
@@ -86,10 +90,11 @@ internal sealed class CommandGuard : IDisposable
           for child in $(children "$1"); do end "$child"; done
           kill -KILL "$1"
         }
-        while read -r line; do
-          case $line in '') exit ;; ended) command= ;; *) command=$line ;; esac
+        while read -r order ids; do
+          [ -n "$order" ] || exit
+          watched=$ids
         done
-        [ -z "$command" ] || end "$command"
+        for command in $watched; do end "$command"; done
         # Several scans, because the environment of a process reads as empty during an exec.
         for scan in 1 2 3 4 5 6 7 8; do
           for command in $(marked "{{MarkVariable}}=$1"); do end "$command"; done

@@ -75,24 +75,20 @@ internal sealed class LockedCommand : IDisposable
         var heldAt = Stopwatch.GetTimestamp();
         // The first process may end before the others. If the command is to end, the lock is held until all of them have ended.
         var (isEnding, isTerminated) = (false, false);
-        var (isWatched, isCutShort) = (true, false);
+        var (wasRunning, isCutShort) = (true, false);
         PosixSignal? first = null;
         while (!process.HasExited || ((isEnding || awaitsChildren) && IsAnyLeft()))
         {
             while (signals.TryDequeue(out var signal))
             {
                 first ??= signal;
-                (isEnding, isCutShort) = (true, isCutShort || !isWatched || RunsOnlyInBackground());
+                (isEnding, isCutShort) = (true, isCutShort || !wasRunning || RunsOnlyInBackground());
                 Pass(signal);
             }
-            // The command's id may be given to another process, which the guard must not kill.
-            if (isWatched && process.HasExited)
-            {
-                isWatched = false;
-                guard?.Unwatch();
-            }
+            wasRunning &= !process.HasExited;
             if (OperatingSystem.IsLinux())
                 ProcessTree.ReapOrphans(process.Id, guard?.Id);
+            guard?.Watch(Roots());
             var now = Stopwatch.GetTimestamp();
             var isHeld = held.IsHeld;
             if (isHeld)
@@ -108,9 +104,9 @@ internal sealed class LockedCommand : IDisposable
                 Signal(UnixSignals.Kill);
             await (process.HasExited ? Task.Delay(pause) : Task.WhenAny(exited, Task.Delay(pause)));
         }
-        guard?.Unwatch();
+        guard?.Watch();
         // A signal to the whole process group may have ended the background processes before it could be passed on.
-        if (!isWatched && signals.TryDequeue(out var late))
+        if (!wasRunning && signals.TryDequeue(out var late))
             (first, isCutShort) = (first ?? late, true);
         if (!held.IsHeld)
             return null;
@@ -143,6 +139,10 @@ internal sealed class LockedCommand : IDisposable
             return Process.Start(start)!;
         }
     }
+
+    // The guard needs the ids of orphans, because a process that sets its title overwrites the mark in its environment.
+    private IEnumerable<int> Roots() =>
+        (OperatingSystem.IsLinux() ? ProcessTree.Children(guard?.Id) : []).Union(process.HasExited ? [] : [process.Id]);
 
     private bool IsAnyLeft() => OperatingSystem.IsLinux() && ProcessTree.HasAny(guard?.Id);
 

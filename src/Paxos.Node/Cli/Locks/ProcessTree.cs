@@ -53,6 +53,13 @@ internal static class ProcessTree
     /// <inheritdoc cref="Find"/>
     public static bool HasAny(int? except) => Started(except).Any(process => ParentOf(process.Stat) == Environment.ProcessId);
 
+    /// <summary>Returns the ids of this process's own children, including adopted orphans. It does not scan all processes.</summary>
+    /// <inheritdoc cref="Find"/>
+    public static IEnumerable<int> Children(int? except) => Directory.EnumerateDirectories("/proc/self/task")
+        .SelectMany(thread => ReadText($"{thread}/children")?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [])
+        .Select(name => int.Parse(name, CultureInfo.InvariantCulture))
+        .Where(id => id != except && Read($"{id}") is { } stat && !inherited.Contains((id, stat[StartTime])));
+
     /// <summary>Collects the exit codes of ended orphans, as init would. Until then, a script that tests for them finds them alive.</summary>
     /// <param name="own">The children whose exit codes .NET collects.</param>
     public static void ReapOrphans(params ReadOnlySpan<int?> own)
@@ -84,14 +91,16 @@ internal static class ProcessTree
         }
     }
 
+    // The name is in brackets, and may contain spaces and brackets.
+    private static string[]? Read(string process) =>
+        ReadText($"/proc/{process}/stat") is { } stat ? stat[(stat.LastIndexOf(')') + 2)..].Split(' ') : null;
+
     // Returns null if the process is gone, or is hidden from this user.
-    private static string[]? Read(string process)
+    private static string? ReadText(string file)
     {
         try
         {
-            var stat = File.ReadAllText($"/proc/{process}/stat");
-            // The name is in brackets, and may contain spaces and brackets.
-            return stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
+            return File.ReadAllText(file);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

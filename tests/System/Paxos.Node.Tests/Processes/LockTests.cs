@@ -122,6 +122,18 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         "gone\n",
         await ShellAsync("""paxos lock orphan --timeout 60 -- sh -c 'p=$(sleep 0.2 >/dev/null & echo $!); while kill -0 $p 2>/dev/null; do sleep 0.1; done; echo gone'"""));
 
+    // The wrapper reaps two later orphans, so it has seen the first one. The output ends only when that one has ended too.
+    [Fact]
+    public async Task An_orphan_without_its_environment_is_killed_with_the_holder() => Assert.Equal(
+        "137\n",
+        await ShellAsync("""
+            paxos lock unmarked --timeout 60 -- sh -c '
+              (env -i /bin/sleep 1000 &)
+              for n in 1 2; do p=$(sleep 0.2 >/dev/null & echo $!); while kill -0 $p 2>/dev/null; do sleep 0.1; done; done
+              kill -KILL $PPID'
+            echo $?
+            """));
+
     [Fact]
     public async Task Ctrl_C_also_ends_the_loop_of_the_calling_shell() => Assert.Equal(
         "1\n",
