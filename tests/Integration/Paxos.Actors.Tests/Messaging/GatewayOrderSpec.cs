@@ -13,9 +13,12 @@ public sealed class GatewayOrderSpec
 {
     private static readonly PaxosSetup Setup = PaxosSetup.Empty.WithMachine("count", () => new Counter());
 
-    [Fact]
+    // The number of a later write ends the earlier writes in its group too. Before a read, only the revocation does that.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("Tier", "ci")]
-    public Task A_member_that_hangs_cannot_apply_the_calls_of_an_app_later() => VirtualTime.RunAsync(async () =>
+    public Task A_member_that_hangs_cannot_apply_the_calls_of_an_app_later(bool nextIsRead) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.registers.groups = 2", setup: Setup);
         var app = cluster.StartApp();
@@ -31,10 +34,15 @@ public sealed class GatewayOrderSpec
         Assert.All(await Task.WhenAll(senders.Select(sender => sender.Actor.CallAsync(gateway, sender.Write))), AssertGivenUp);
         cluster.Network.Heal();
         foreach (var (sender, _) in senders)
-            Assert.IsType<PutSuccess>(await sender.CallAsync(gateway, new Put<int>("lamp", 2)));
+        {
+            if (nextIsRead)
+                Assert.IsType<NotFound>(await sender.CallAsync(gateway, new Get<int>("lamp")));
+            else
+                Assert.IsType<PutSuccess>(await sender.CallAsync(gateway, new Put<int>("lamp", 2)));
+        }
         cluster.Resume(leader);
 
-        await AssertNothingFollowsAsync(cluster, lamp: 2);
+        await AssertNothingFollowsAsync(cluster, lamp: nextIsRead ? null : 2);
     });
 
     [Theory]
