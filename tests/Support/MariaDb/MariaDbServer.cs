@@ -17,6 +17,9 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
     private static readonly string Program = MySql ?? "/usr/sbin/mariadbd";
 
     private readonly TemporaryDirectory directory = new();
+
+    // A starting server deletes all temporary tables in its tmpdir, so servers must not share one.
+    private readonly TemporaryDirectory tables = new();
     private readonly int port = FreePorts.Take(1)[0];
     private RunningProgram? server;
 
@@ -30,7 +33,9 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
 
     private string[] Grants => HasUsers ? [] : ["--skip-grant-tables"];
 
-    private string[] Command => [Program, "--no-defaults", $"--user={Environment.UserName}", $"--datadir={directory.Path}", .. Options];
+    private string[] Places => [$"--datadir={directory.Path}", $"--tmpdir={tables.Path}"];
+
+    private string[] Command => [Program, "--no-defaults", $"--user={Environment.UserName}", .. Places, .. Options];
 
     /// <summary>Starts the server, and waits until it answers.</summary>
     public async Task InitializeAsync()
@@ -45,7 +50,7 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
         {
             await using var install = new RunningProgram(
             [
-                "mariadb-install-db", "--no-defaults", $"--datadir={directory.Path}", "--skip-test-db", "--skip-name-resolve",
+                "mariadb-install-db", "--no-defaults", .. Places, "--skip-test-db", "--skip-name-resolve",
                 "--auth-root-authentication-method=normal", "--innodb-log-file-size=16M",
             ]);
             await install.SucceedAsync();
@@ -68,7 +73,11 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
         server = null;
     }
 
-    public void Dispose() => directory.Dispose();
+    public void Dispose()
+    {
+        directory.Dispose();
+        tables.Dispose();
+    }
 
     /// <summary>Returns the settings of a journal in this database, changed from those of PostgreSQL as the manual says.</summary>
     public string Settings(string database, string? provider = null) =>
