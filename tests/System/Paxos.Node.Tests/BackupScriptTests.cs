@@ -123,7 +123,9 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
     [InlineData("backup ./-; cmp ./- whole; exits 1 restore - < old; restore ./-", "on the standard input cannot be used")]
     // .NET itself does not start with a closed standard input, so the message and the exit code are not ours.
     [InlineData("restore - <&- || echo refused; test ! -e data", "refused")]
-    [InlineData("exits 3 backup new >&-; cmp new whole", "Bad file descriptor")]
+    [InlineData("exits 3 backup new < old >&-; cmp new whole", "the standard output is closed")]
+    [InlineData("exits 3 backup new <> f >&-; cmp new whole; test ! -s f", "the standard output is closed")]
+    [InlineData("exits 3 backup new 1< old; cmp new whole", "Bad file descriptor")]
     [InlineData("exits 2 backup - >&-", "the standard output is closed")]
     [InlineData("exits 1 restore - < <(yes); test ! -e data", "no backup of paxos")]
     [InlineData("exits 1 restore <(head -c 30 whole; yes); test ! -e data", "no backup of paxos")]

@@ -72,7 +72,7 @@ internal static class CommandLine
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException { InnerException: IOException })
         {
-            // For example, standard output is closed, or is a file on a full disk. The command itself may have succeeded.
+            // For example, standard output is read-only, or is a file on a full disk. The command itself may have succeeded.
             Print(terminal, $"{name}: {e.Message}{(e is IOException ? "" : $" {e.InnerException!.Message}.")}");
             return isRead ? ExitCode.NotServed : ExitCode.Unknown;
         }

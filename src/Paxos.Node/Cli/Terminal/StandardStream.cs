@@ -29,11 +29,13 @@ internal sealed class StandardStream : Stream
 
     private StandardStream(int descriptor, string name)
     {
-        // The runtime reuses the number of a closed descriptor for a pipe of its own. An inherited descriptor never has FD_CLOEXEC.
-        if (Control(descriptor, GetDescriptorFlags) != 0)
+        if (IsClosed(descriptor))
             throw new UsageException($"the standard {name} is closed. Connect it to a pipe or a file.");
         this.descriptor = descriptor;
     }
+
+    /// <summary>True if the process was started without a standard output.</summary>
+    public static bool IsOutputClosed => !OperatingSystem.IsWindows() && IsClosed(Output);
 
     public override bool CanRead => descriptor == Input;
 
@@ -93,6 +95,9 @@ internal sealed class StandardStream : Stream
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
     public override void SetLength(long value) => throw new NotSupportedException();
+
+    // The runtime reuses the number of a closed descriptor, even for a copy of the input. An inherited descriptor never has FD_CLOEXEC.
+    private static bool IsClosed(int descriptor) => Control(descriptor, GetDescriptorFlags) != 0;
 
     private void WaitOrThrow(short readiness)
     {

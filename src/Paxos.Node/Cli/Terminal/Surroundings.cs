@@ -19,11 +19,11 @@ internal sealed record Surroundings(TextWriter Output, TextWriter Error)
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    public static Surroundings OfProcess() => new(Console.Out, Console.Error)
+    public static Surroundings OfProcess() => new(StandardStream.IsOutputClosed ? new ClosedOutput() : Console.Out, Console.Error)
     {
         Variables = Environment.GetEnvironmentVariables(),
         OpenInput = StandardStream.OpenInput,
-        OpenOutput = Console.OpenStandardOutput,
+        OpenOutput = StandardStream.IsOutputClosed ? StandardStream.OpenOutput : Console.OpenStandardOutput,
         IsInputTerminal = !Console.IsInputRedirected,
         IsOutputTerminal = !Console.IsOutputRedirected,
         IsErrorTerminal = !Console.IsErrorRedirected,
