@@ -31,10 +31,14 @@ internal sealed class StandardOutput
             (writer, isOwnPipe) = (new StreamWriter(pipe, Console.OutputEncoding) { AutoFlush = true }, true);
     }
 
+    /// <summary>Fails if a write has failed for another cause, such as a full disk.</summary>
     public Task WhenClosed => closed.Task;
 
     public async Task WriteLineAsync(string line)
     {
+        // A line after a lost one would hide the gap.
+        if (closed.Task.IsCompleted)
+            return;
         try
         {
             await writer.WriteLineAsync(line);
@@ -42,6 +46,10 @@ internal sealed class StandardOutput
         catch (IOException) when (isOwnPipe)
         {
             closed.TrySetResult();
+        }
+        catch (IOException e)
+        {
+            closed.TrySetException(e);
         }
     }
 

@@ -43,7 +43,10 @@ internal static class WatchCommand
         {
             var watching = client.RunAsync(ct);
             if (await Task.WhenAny(watching, output.WhenClosed) != watching)
+            {
+                await output.WhenClosed;
                 return ExitCode.BrokenPipe;
+            }
             const string NotServed = "no node serves the watch:";
             return await run.FailReadAsync(await watching, NotServed, NotServed);
         }

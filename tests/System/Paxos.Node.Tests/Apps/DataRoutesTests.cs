@@ -50,8 +50,8 @@ public sealed class DataRoutesTests(MemberAndClient systems) : IClassFixture<Mem
         Assert.Equal("", await app.RunAsync("list elections"));
 
         await app.RunAsync($"set {key} 6");
-        using var output = new LastLine(app);
-        await app.RunAsync($"watch {key}", ExitCode.Refused, output: output);
+        using var output = new LastLine();
+        await app.RunAsync($"watch {key}", ExitCode.NotServed, output: output);
         Assert.EndsWith($"{key} 6", output.ToString().Trim());
     }
 
@@ -220,13 +220,12 @@ public sealed class DataRoutesTests(MemberAndClient systems) : IClassFixture<Mem
     private Task<WebApp> StartAsync(string shape, bool isClient = false) =>
         WebApp.StartAsync(isClient ? systems.Client : systems.Member, shape);
 
-    /// <summary>Ends a watch of the CLI after one line, because the stream breaks and the app refuses the next one.</summary>
-    private sealed class LastLine(WebApp app) : StringWriter
+    /// <summary>Ends a watch of the CLI after one line, because its output fails.</summary>
+    private sealed class LastLine : StringWriter
     {
         public override Task WriteLineAsync(string? value)
         {
             WriteLine(value);
-            app.RefusesAll = true;
             throw new IOException();
         }
     }

@@ -36,8 +36,7 @@ internal sealed class WebApp : IAsyncDisposable
         foreach (var name in (string[])[Editor, Operator])
         {
             builder.Services.AddAuthorizationBuilder().AddPolicy(name, policy => policy.RequireAssertion(context =>
-                !RefusesAll
-                && context.Resource is HttpContext { Request: var it }
+                context.Resource is HttpContext { Request: var it }
                 && (it.Headers.Authorization == $"Bearer {name}" || it.Cookies["is"] == name)));
         }
         app = builder.Build();
@@ -58,8 +57,6 @@ internal sealed class WebApp : IAsyncDisposable
     public string Endpoint => app.Urls.Single() + prefix;
 
     public string? LastIdempotencyKey { get; private set; }
-
-    public bool RefusesAll { get; set; }
 
     private HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false });
 

@@ -200,6 +200,12 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         Assert.Matches(@"lamp on\n141\n$", await ShellAsync("paxos watch lamp | head -n 1; echo ${PIPESTATUS[0]}"));
     }
 
+    [Theory]
+    [InlineData(">/dev/full", "No space left on device")]
+    [InlineData(">&-", "the standard output is closed")]
+    public async Task A_watch_ends_with_the_cause_if_it_cannot_print(string redirection, string cause) =>
+        Assert.Matches($@"^paxos watch: {cause}.*\n2\n$", await ShellAsync($"paxos watch lamp 2>&1 {redirection}; echo $?"));
+
     // Runs bash with the signals that a terminal would give it. The function paxos calls this cluster.
     private async Task<string> ShellAsync(string script)
     {
