@@ -33,7 +33,7 @@ internal sealed class CallSender(
     /// While the connection lasts, a call with an idempotency key and without a number is not repeated for this long. So a member knows of
     /// a first copy that arrives in time that there is no other.
     /// </summary>
-    public TimeSpan Fresh => (settings.PingInterval + settings.SilentAfter) / 2;
+    public TimeSpan Fresh { get; } = (settings.PingInterval + settings.SilentAfter) / 2;
 
     // The log may have applied a repeated call within this time, and forgotten its idempotency key since. The time covers this client's
     // deadline and the member's.
@@ -93,7 +93,7 @@ internal sealed class CallSender(
                 call.IsWaiting = false;
                 if (!pending.Contains(call) || CopyFor(member, call, now) is not { } copy)
                     continue;
-                // A member takes all calls of a message for equally late, and the log may refuse a late call.
+                // All calls in a message share one deadline. An earlier deadline could make the log refuse the other calls.
                 var ownMs = FreshMsOf(call);
                 if (ownMs != freshMs && message.Items.Count > 0)
                 {
@@ -178,7 +178,7 @@ internal sealed class CallSender(
         };
     }
 
-    // The time until this client or the app's own caller may send a retry. It is negative if the call has waited for longer.
+    // Returns the time until this client or the app's HTTP caller may retry the call. It is negative if that moment has passed.
     private long FreshMsOf(PendingCall call) =>
         Math.Min((long)Fresh.TotalMilliseconds, call.FreshUntilMs is { } untilMs ? untilMs - platform.NowMs : long.MaxValue);
 

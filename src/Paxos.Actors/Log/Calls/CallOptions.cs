@@ -10,8 +10,8 @@ internal readonly record struct CallOptions
     public ulong RepeatedWithinMs { get; init; }
 
     /// <summary>
-    /// From this <see cref="Platform.NowMs"/> on, the caller may retry through another node, and the retry may overtake this
-    /// call. Null: the caller has not said.
+    /// The time, by <see cref="Platform.NowMs"/>, after which the caller may retry through another node. That retry can overtake this
+    /// call. Null: the caller has given no such time.
     /// </summary>
     public long? FreshUntilMs { get; init; }
 
@@ -21,8 +21,8 @@ internal readonly record struct CallOptions
     /// <summary>The command only extends a deadline. It may be applied more than once, and must not wait for a single member.</summary>
     public bool IsRenewal { get; init; }
 
-    /// <summary>Returns how far the log must look back for a forgotten copy of this call. 0: there is no other copy yet.</summary>
-    /// <param name="timeout">How long the call may still wait. The log looks back from the moment when it applies the command.</param>
+    /// <summary>Returns the period in which the log may have applied another copy of this call. 0: there is no other copy yet.</summary>
+    /// <param name="timeout">How long the call may still be queued. The period must last until the log applies the call.</param>
     public ulong LookBackMs(Platform platform, TimeSpan timeout)
     {
         var lateMs = FreshUntilMs is { } untilMs ? (ulong)Math.Max(0, platform.NowMs - untilMs) : 0;

@@ -31,7 +31,7 @@ internal sealed class StandardOutput
             (writer, isOwnPipe) = (new StreamWriter(pipe, Console.OutputEncoding) { AutoFlush = true }, true);
     }
 
-    /// <summary>Fails if a write has failed for another cause, such as a full disk.</summary>
+    /// <summary>Completes when the reader has closed the pipe. Faults if a write fails otherwise, for example on a full disk.</summary>
     public Task WhenClosed => closed.Task;
 
     public async Task WriteLineAsync(string line)

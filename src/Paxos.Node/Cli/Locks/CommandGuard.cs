@@ -4,19 +4,19 @@ using System.Text;
 
 namespace Paxos.Node.Cli;
 
-/// <summary>A shell that kills a command and its descendants if this process is killed. Not for Windows.</summary>
+/// <summary>A shell process that kills a command and its descendants if this process is killed. Used on Linux and macOS.</summary>
 internal sealed class CommandGuard : IDisposable
 {
     private const string MarkVariable = "_PAXOS_GUARD";
 
-    // The guard needs two lists of process ids: the children of a process, and the processes with a text in their environment. A
-    // container may lack ps and pgrep, and macOS has no /proc.
+    // These shell functions list the children of a process, and the processes whose environment contains the mark. There are two
+    // variants, because a Linux container may lack ps and pgrep, and macOS has no /proc.
     private const string ListsFromProc = """
         children() { cat /proc/"$1"/task/*/children; }
         marked() { grep -lF "$1" /proc/[0-9]*/environ | cut -d/ -f3; }
         """;
 
-    // With grep instead of case, ps would list that grep too, because its arguments have the text.
+    // This does not use grep, because grep would find the mark in its own command line.
     private const string ListsFromPs = """
         children() { pgrep -P "$1"; }
         marked() { ps axeww -o pid= -o command= | while read -r id rest; do case $rest in *"$1"*) echo "$id" ;; esac; done; }

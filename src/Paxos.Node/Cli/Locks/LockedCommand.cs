@@ -116,7 +116,7 @@ internal sealed class LockedCommand : IDisposable
         return isCutShort && first is { } cause ? UnixSignals.ExitCodeBase + UnixSignals.NumberOf(cause) : process.ExitCode;
     }
 
-    /// <summary>On Windows, kills the command's orphans and this process, so that no release lets the next holder in earlier.</summary>
+    /// <summary>On Windows, kills the command's orphans and this process. Call it before the lock is released.</summary>
     public void EndAfterLoss() => job?.Kill(ExitCode.LockLost);
 
     public void Dispose()

@@ -96,7 +96,8 @@ internal sealed class StandardStream : Stream
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    // The runtime reuses the number of a closed descriptor, even for a copy of the input. An inherited descriptor never has FD_CLOEXEC.
+    // If a standard descriptor was closed at the start, .NET reuses its number, for example for a duplicate of the standard input.
+    // .NET sets FD_CLOEXEC on such a descriptor, whereas an inherited one never has that flag.
     private static bool IsClosed(int descriptor) => Control(descriptor, GetDescriptorFlags) != 0;
 
     private void WaitOrThrow(short readiness)

@@ -220,7 +220,7 @@ public sealed class DataRoutesTests(MemberAndClient systems) : IClassFixture<Mem
     private Task<WebApp> StartAsync(string shape, bool isClient = false) =>
         WebApp.StartAsync(isClient ? systems.Client : systems.Member, shape);
 
-    /// <summary>Ends a watch of the CLI after one line, because its output fails.</summary>
+    /// <summary>An output that throws after its first line, which ends 'paxos watch'.</summary>
     private sealed class LastLine : StringWriter
     {
         public override Task WriteLineAsync(string? value)

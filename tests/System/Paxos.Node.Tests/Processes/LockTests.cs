@@ -122,7 +122,8 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         "gone\n",
         await ShellAsync("""paxos lock orphan --timeout 60 -- sh -c 'p=$(sleep 0.2 >/dev/null & echo $!); while kill -0 $p 2>/dev/null; do sleep 0.1; done; echo gone'"""));
 
-    // The wrapper reaps two later orphans, so it has seen the first one. The output ends only when that one has ended too.
+    // The loop waits until 'paxos lock' has reaped two more orphans, so it has also reported 'sleep 1000' to the guard.
+    // That process keeps the output open, so the test ends only if the guard kills it.
     [Fact]
     public async Task An_orphan_without_its_environment_is_killed_with_the_holder() => Assert.Equal(
         "137\n",
