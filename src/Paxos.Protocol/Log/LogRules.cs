@@ -12,7 +12,7 @@ namespace Paxos.Protocol.Log;
 internal static class LogRules
 {
     /// <summary>The lowest number that a node runs. A leader brings it into force before any command, so no caller asks for it.</summary>
-    public const ulong Oldest = 12;
+    public const ulong Oldest = 13;
 
     /// <summary>From this number on, commands may contain a <see cref="Permission"/> that is a folder.</summary>
     public const ulong Folders = 13;
@@ -30,5 +30,5 @@ internal static class LogRules
     public const ulong JointRenewals = 13;
 
     /// <summary>The highest number that this release supports.</summary>
-    public const ulong Newest = 13;
+    public const ulong Newest = 14;
 }

@@ -9,7 +9,7 @@ public sealed class OldRulesSpec
     // Under these rules, a replica skips the numbered writes of clients.
     private const ulong OldRules = 9;
 
-    private const string Refusal = "Node c supports only log rules 9, and this node needs 12";
+    private const string Refusal = "Node c supports only log rules 9, and this node needs 13";
 
     private static readonly byte[] Blue = "blue"u8.ToArray();
 
