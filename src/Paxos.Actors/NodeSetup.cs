@@ -111,6 +111,7 @@ internal static class NodeSetup
         var notices = Notices.Of(system);
         var board = new StatusBoard(settings, settings.Time, notices)
         {
+            OldestRules = setup.OldestRules,
             Reported = new ReportedNodeState(settings.Time, notices)
             {
                 Rollout = new GroupRollout(isNewNode: !directory.IsFormed),

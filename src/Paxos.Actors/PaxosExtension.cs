@@ -91,7 +91,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var hosted = new Dictionary<string, HostedMachine>(machines);
         if (Settings.KeepsLeases)
             hosted.Add(LeaseGroup.Name, LeaseGroup.Host(Settings));
-        setup.Users?.Open(StateMachine<UserChange, bool>(UserDirectory.Group), () => machines[UserDirectory.Group].Group.Board.Rules);
+        setup.Users?.Open(StateMachine<UserChange, bool>(UserDirectory.Group));
         leases = hosted.GetValueOrDefault(LeaseGroup.Name)?.Client as IMachineCalls;
         var groups = new LogGroups([.. registers, .. hosted.Values.Select(machine => machine.Group)]);
         node.Board.PublishGroups(groups);

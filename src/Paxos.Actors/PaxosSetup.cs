@@ -38,6 +38,7 @@ public sealed class PaxosSetup : Setup
         Succession = other.Succession;
         InheritedId = other.InheritedId;
         RulesCap = other.RulesCap;
+        OldestRules = other.OldestRules;
     }
 
     internal ITransport? Transport { get; private init; }
@@ -66,7 +67,13 @@ public sealed class PaxosSetup : Setup
     /// <inheritdoc cref="Roles.NodeContext.RulesCap"/>
     internal ulong? RulesCap { get; private init; }
 
-    internal PaxosSetup WithRulesCap(ulong rules) => new(this) { RulesCap = rules };
+    /// <inheritdoc cref="State.StatusBoard.OldestRules"/>
+    internal ulong OldestRules { get; private init; } = Protocol.Log.LogRules.Oldest;
+
+    internal PaxosSetup WithRulesCap(ulong rules) => new(this) { RulesCap = rules, OldestRules = rules };
+
+    /// <summary>Specs get a node of an earlier release with it, which supports today's rules, but also leads under older ones.</summary>
+    internal PaxosSetup WithOldestRules(ulong rules) => new(this) { OldestRules = rules };
 
     /// <inheritdoc cref="Settings.SettingCheck.Run"/>
     internal static IReadOnlyList<string> CheckSettings(Akka.Actor.ActorSystem system) =>

@@ -31,8 +31,6 @@ internal sealed class AppPaxos(IServiceProvider services)
 
     public bool HasLeader => Client?.Calls.KnowsLeader ?? LeaderCheck.AllGroupsAreLed(Node.Status);
 
-    public ulong LogRules => Client?.Calls.Rules ?? Node.Logs.Membership.Board.Rules;
-
     public HttpLimits Limits => Calls is PaxosClient && NodeOrNull is null
         ? new HttpLimits(System.Settings.Config.WithFallback(PaxosSettings.Defaults()).GetConfig(HttpLimits.Path))
         : Node.Settings.HttpLimits;

@@ -56,7 +56,7 @@ public static class PaxosEndpoints
         var time = app.ServiceProvider.GetService<TimeProvider>() ?? TimeProvider.System;
         var stopping = app.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var leaders = new LeaderCheck(() => paxos.HasLeader, time);
-        var watch = new RegisterWatch(() => paxos.Calls.Registers, leaders.HasLeader, () => paxos.LogRules, time, stopping);
+        var watch = new RegisterWatch(() => paxos.Calls.Registers, leaders.HasLeader, time, stopping);
         var data = routes.MapGroup("");
         new RegisterRoutes(() => paxos.Calls.Registers, watch).Map(
             data, new MultiKeyRoutes(() => (ReplicatedRegisters)paxos.Calls.Registers, () => (ReplicatedRegisters)paxos.Node.Registers));

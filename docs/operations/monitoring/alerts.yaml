@@ -215,14 +215,6 @@ groups:
           summary: "Group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} is near its capacity for idempotency keys"
           description: "At the capacity, writes with new keys fail. Raise paxos.log.idempotency-capacity, or lower idempotency-keep."
 
-      # Only under log rules 12.
-      - alert: PaxosIdempotencyKeysForgotten
-        expr: max by (paxos_cluster, paxos_group) (increase(paxos_log_idempotency_evictions_total[15m])) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: "Group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} forgets idempotency keys early"
-          description: "A write that a caller repeats may be applied twice. Finish the upgrade, and remove paxos.log.newest-rules."
-
       # Most damage is repaired within seconds.
       - alert: PaxosStorageDamaged
         expr: max by (job, namespace, paxos_cluster, paxos_node) (last_over_time(paxos_storage_damaged_files[2m])) > 0

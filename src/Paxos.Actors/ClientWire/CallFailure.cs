@@ -25,7 +25,6 @@ internal static class CallFailure
     public static Proto.CallFailed ToProto(Exception failure) => new()
     {
         Message = failure.Message,
-        HasSessions = true,
         ExceptionType = (failure as CommandFailedException)?.ExceptionType ?? "",
         RevokedThrough = (failure as RevokedException)?.Through ?? 0,
         RefusesNumber = failure is NumberRefusedException,

@@ -160,9 +160,6 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
         var failed = reply.Failed;
         if (call.Copies == 0)
             call.SentTo = null;
-        // A member of release 0.4.0 answers like this until its group has the log rules. A setting can hold them back for ever.
-        if (failed is { RefusesNumber: true, IsBehind: false })
-            failed.Message += " If this lasts, remove paxos.log.newest-rules from the settings of the members, and start all of them.";
         // This machine has answered before, so its name is valid. Report a failure that the caller can retry.
         if (CallFailure.LacksMachine(failed) && call.Route.WasServed)
             reply = new() { Failed = CallFailure.ToProto(new NotAppliedException(NotAppliedReason.NoQuorum, failed.Message)) };

@@ -59,9 +59,6 @@ internal sealed class ClientCalls
     /// <inheritdoc cref="KnownCluster.Lineage"/>
     public Lineage? Lineage => cluster.Lineage;
 
-    /// <inheritdoc cref="KnownCluster.Rules"/>
-    public ulong Rules => cluster.Rules;
-
     /// <inheritdoc cref="IMachineCalls.Source"/>
     public WatchSource? SourceOf(string machine) => Lineage is { } lineage ? WatchSource.OfMachine(ClusterName, lineage, machine) : null;
 

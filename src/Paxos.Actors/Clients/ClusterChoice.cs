@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Clients;
 
@@ -23,16 +24,13 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
     /// <summary>Returns true if the pong may select its member. The first choice keeps each pong until it is made.</summary>
     public bool Admits(MemberPong pong)
     {
-        // A member of release 0.4.0 omits its lineage if it stops while it answers.
-        if (pong is { Name: not "", Content.Lineage: null })
-            return false;
         whyIgnored = WhyForeign(pong);
         if (whyIgnored is not null)
             warn(whyIgnored);
         else
             first?.Add(pong);
-        if (whyIgnored is null && first is null && pong.Content.Standing.KeyLayout is not "" and var layout)
-            cluster.KeyLayout = layout;
+        if (whyIgnored is null && first is null)
+            cluster.KeyLayout = pong.Content.Standing.KeyLayout;
         return whyIgnored is null && first is null;
     }
 
@@ -57,8 +55,11 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
 
     private string? WhyForeign(MemberPong pong)
     {
-        if (pong.Name is "")
-            return $"The node at {pong.Address} runs a release before 0.3.0, so it is ignored. Upgrade the members before their clients.";
+        if ((pong.Content.Standing?.Rules ?? 0) < LogRules.Oldest)
+        {
+            return $"The node at {pong.Address} runs an older release that has not reached log rules {LogRules.Oldest}, so it is ignored. "
+                + "Upgrade the members before their clients.";
+        }
         if (pong.Name != settings.Cluster)
         {
             return $"The node at {pong.Address} belongs to another cluster, '{pong.Name}', and is ignored. This app's cluster is "

@@ -8,7 +8,7 @@ namespace Paxos.Actors.Clients;
 internal sealed record WatchEnded(ulong Id) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
 /// <summary>Knows which member holds each watch of a client, and collects what that member must be told about it.</summary>
-/// <remarks>A notice is sent once. If it is lost, or the member runs release 0.4.0, the member drops the watch as idle.</remarks>
+/// <remarks>A notice is sent once. If it is lost, the member drops the watch as idle.</remarks>
 internal sealed class HeldWatches(PendingCalls pending)
 {
     // Keeps a message far below the size of a frame.

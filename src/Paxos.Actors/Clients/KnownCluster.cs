@@ -18,9 +18,6 @@ internal sealed class KnownCluster
     /// <summary>Null: the client has not chosen a cluster yet. Any thread may read it.</summary>
     public Lineage? Lineage { get => (Lineage?)Volatile.Read(ref lineage); set => Volatile.Write(ref lineage, value); }
 
-    /// <summary>The log rules that the client's member has last named. Each group gets them separately. Any thread may read them.</summary>
-    public ulong Rules { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
     /// <summary>The text of the cluster's key layout. Empty: no member has named it. Any thread may read it.</summary>
     public string KeyLayout { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = "";
 }

@@ -217,7 +217,6 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         retries.RepeatStranded(Monotonic);
         if (Home != member)
             return;
-        cluster.Rules = pong.Standing.Rules;
         members.OnListed(pong.Standing.Members, address);
         if (named == before)
             return;

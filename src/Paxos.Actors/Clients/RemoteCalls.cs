@@ -12,19 +12,11 @@ namespace Paxos.Actors.Clients;
 /// <summary>Calls for the registers of a cluster of which the app is not a member.</summary>
 internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 {
-    private volatile bool canKeepLifetimes;
-
     public SessionContext Context => client.Sessions;
-
-    public bool CanKeepLifetimes => canKeepLifetimes;
-
-    public bool CanRenewTogether => client.Rules >= LogRules.JointRenewals;
 
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) };
-        if (command is RegisterCommand.Put { KeepsLifetime: true })
-            return KeepingAsync(client.ApplyAsync(call, idempotencyKey, options, ct));
         // These commands are safe to retry at another member.
         return command.IsUrgent
             ? client.SendAsync(call, isLimited: false, command.IsRenewal, ct)
@@ -36,10 +28,7 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
     public async Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct)
     {
         var call = new Proto.Call { Query = UnsafeByteOperations.UnsafeWrap(query.Encode().Bytes), IsLocal = consistency == Consistency.Local };
-        var reply = await client.ReadAsync(call, ct).ConfigureAwait(false);
-        if (query is RegisterQuery.Get && !call.IsLocal)
-            canKeepLifetimes = reply.CanKeepLifetimes;
-        return RegisterReply.FromProto(reply);
+        return RegisterReply.FromProto(await client.ReadAsync(call, ct).ConfigureAwait(false));
     }
 
     public Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) => throw OnlyOnMember();
@@ -56,20 +45,6 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
     public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix) => client.SourceOf(keyOrPrefix, isPrefix);
 
     private static NotSupportedException OnlyOnMember() => new("Only a member can list sessions.");
-
-    // A restore can bring back older rules, or older members. They refuse the command, and the next one asks first.
-    private async Task<Value> KeepingAsync(Task<Value> put)
-    {
-        try
-        {
-            return await put.ConfigureAwait(false);
-        }
-        catch
-        {
-            canKeepLifetimes = false;
-            throw;
-        }
-    }
 
     private static Proto.Call CallFor(Proto.WatchNext next) => new() { Watch = next };
 }
@@ -100,8 +75,6 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
     public SessionContext Sessions => client.Sessions;
 
     public SessionKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new SessionKeeper(this));
-
-    public bool CanRenewTogether => client.Rules >= LogRules.JointRenewals;
 
     public Task<Value> SendAsync(Command command, CancellationToken ct) => client.SendAsync(
         new Proto.Call { SessionCommand = ToProto(command.Encode()) },

@@ -60,7 +60,7 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
     {
         Group = log.Group,
         Settings = log.Settings,
-        PreambleRules = Group.Node.OldestRules,
+        PreambleRules = Group.Node.Board.OldestRules,
         BurstPages = Group.Node.BurstPages,
         HasShortReads = true,
         CanWait = IsBuiltIn ? Audience.CanWait : null,
@@ -94,10 +94,8 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
         {
             var board = Group.Node.Board;
             var smallest = new MemoryBudget(board.Peers.MemoryOfVoters.Bytes);
-            var (keyBytes, resultBytes) = board.Memory.OfBatches(log.Group, smallest);
+            var resultBytes = board.Memory.OfBatches(log.Group, smallest).ResultBytes;
             var stateBytes = Group.Node.Platform.Observer is { IsQuotaFull: true } ? 1 : board.Quota.LimitOf(Board.StateBytes);
-            if (Board.Rules < LogRules.LastingKeys)
-                return new BatchLimits(stateBytes, keyBytes, resultBytes);
             var keys = board.Memory.OfKeys(log.Group, smallest);
             return new BatchLimits(stateBytes, keys.Bytes, resultBytes, keys.Capacity);
         }

@@ -65,7 +65,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         log.Memory.OnLong = Wake;
         pace = new LearnerPace(node.Board.Memory.Output, effects, self);
         learner.MayApply = pace.MayApply;
-        limits = new LimitsReport(log, logger);
+        limits = new LimitsReport(log);
         output = new LearnerOutput(log, learner, replica, pace, client, watches);
 
         void Wake() => self.Tell(Step.Instance, ActorRefs.NoSender);

@@ -27,8 +27,6 @@ internal sealed class LogCounts
 
     public Count SnapshotBytes { get; } = new();
 
-    public Count KeyEvictions { get; } = new();
-
     public Count QuotaRefusals { get; } = new();
 
     public TimeSpan LongestSnapshotHold => TimeSpan.FromTicks(Volatile.Read(ref snapshotHoldTicks));

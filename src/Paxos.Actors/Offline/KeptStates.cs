@@ -21,7 +21,7 @@ internal static class KeptStates
         var inResults = SnapshotFiles.Find(snapshots, ResultsDiffer).Select(file => file.Group).ToHashSet();
         foreach (var (group, slot, path) in Find(Differs))
         {
-            // Release 0.3.0 did not record the kind of a difference.
+            // An old data directory does not record the kind of a difference.
             var kind = inResults.Contains(group) ? "results" : "results or another hash";
             var state = new FileInfo(path).Length == 0
                 ? ""

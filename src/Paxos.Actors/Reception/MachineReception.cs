@@ -54,9 +54,8 @@ internal sealed class MachineReception(IReadOnlyDictionary<string, HostedMachine
 
     private void Begin(ulong id, HostedMachine machine, Command? command, ReplyBox box)
     {
-        if (command is Command.KeepAllAlive { Sessions.Count: > 0 })
-            RegisterReception.DemandJointRenewals([machine.Group]);
-        else if (command is not (Command.Open { TimeoutMs: > 0 } or Command.KeepAlive or Command.Apply or Command.Close))
+        if (command is not (Command.Open { TimeoutMs: > 0 } or Command.KeepAlive or Command.KeepAllAlive { Sessions.Count: > 0 }
+            or Command.Apply or Command.Close))
             throw new FormatException("This is not a command of a session.");
         if (command is Command.Apply { Payload: var payload } && machine.Refuse(payload) is { } refusal)
             throw new ArgumentException(refusal);

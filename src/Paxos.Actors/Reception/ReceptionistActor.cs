@@ -140,8 +140,8 @@ internal sealed class ReceptionistActor(
             Standing = new Proto.Standing
             {
                 LeaderRound = log.Ballot.Round,
-                // The replica may still apply old entries, but the leader raises the rules before the next command.
-                Rules = Math.Max(members.Board.Rules, LogRules.Oldest),
+                // The replica may still apply old entries, but this member sends no command before the oldest rules.
+                Rules = Math.Max(members.Board.Rules, node.Board.OldestRules),
                 HearsQuorum = hearsQuorum,
                 AskedAtMs = asked.AskedAtMs,
                 Services = { services.ToDictionary(service => service, service => Fitness.Of(service, hearsQuorum)) },
@@ -201,7 +201,7 @@ internal sealed class ReceptionistActor(
         var box = BoxOf(Sender, calls.Caller);
         box.Open += calls.Items.Count;
         box.Taken = calls.Number;
-        if (calls.Lineage is null)
+        if (calls.Lineage is null || calls.Cluster is "")
             refusal ??= RefuseOldClient();
         // This process may have taken over the address of the caller's member.
         else if (IsServing && IsForOtherCluster(calls))
@@ -234,14 +234,14 @@ internal sealed class ReceptionistActor(
             SendStatus(calls);
     }
 
-    private bool IsForOtherCluster(Proto.Calls calls) => (calls.Cluster is not "" && calls.Cluster != node.Settings.Cluster)
-        || FormationFormat.FromProto(calls.Lineage) != node.Board.Current.Lineage;
+    private bool IsForOtherCluster(Proto.Calls calls) =>
+        calls.Cluster != node.Settings.Cluster || FormationFormat.FromProto(calls.Lineage) != node.Board.Current.Lineage;
 
     // Every old client knows this exception, shows its text, and does not repeat the call.
     private ArgumentException RefuseOldClient()
     {
         const string text = "An app uses a release of Paxos that is too old for this cluster, so its calls are refused. "
-            + "Upgrade its packages to 0.4.0 or later.";
+            + "Upgrade its packages to 0.5.0 or later.";
         node.Board.Reported.Notices.Raise(NoticeTopic.DroppedMessages, Notice.OfMessage(text), Context.GetLogger());
         return new ArgumentException(text);
     }

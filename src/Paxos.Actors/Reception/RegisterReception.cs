@@ -1,6 +1,5 @@
 using Paxos.Actors.ClientWire;
 using Paxos.Actors.Decisions;
-using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
@@ -16,9 +15,6 @@ namespace Paxos.Actors.Reception;
 /// <summary>Checks and begins the commands and queries that clients send for the registers.</summary>
 internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup> registers, IRegisterStore store, GatheredCalls gathered)
 {
-    // The rules of a log never decrease.
-    private bool CanKeepLifetimes => field = field || registers.All(GroupCalls.CanKeep);
-
     public void BeginCommand(Proto.Call call, ReplyBox box, User? user)
     {
         var encoded = new Value(call.Command.Memory);
@@ -29,10 +25,6 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
         if (!ReferenceEquals(command, asked))
             encoded = command.Encode();
         var only = node.Settings.KeyLayout.GroupOf(command);
-        if (command is RegisterCommand.Put { KeepsLifetime: true } && !GroupCalls.CanKeep(registers[only ?? 0]))
-            throw new NotAppliedException(NotAppliedReason.NoQuorum, "This member has not reached log rules 13 yet. Try again.");
-        if (command is RegisterCommand.RenewSessions)
-            DemandJointRenewals(registers);
         // Once a transaction is applied, its reply cannot be refused.
         if (box.IsFull && command is RegisterCommand.Transaction transaction && transaction.Steps.Any(step => step is RegisterCommand.Get))
             throw box.Refuse();
@@ -71,13 +63,6 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
             _ = box.AnswerAsync(call.Id, () => RangeAsync((RegisterQuery.Range)decoded, call.IsLocal));
     }
 
-    /// <summary>Refuses a renewal of several sessions as release 0.4.0 does, unless all groups take it.</summary>
-    public static void DemandJointRenewals(IEnumerable<LogGroup> groups)
-    {
-        if (groups.Any(group => group.Board.Rules < LogRules.JointRenewals))
-            throw new FormatException("This member has not reached log rules 13 yet. Renew each session alone.");
-    }
-
     private LogGroup GroupOf(string key) => InstanceName.Problem(key) is { } problem
         ? throw new ArgumentException(problem)
         : registers[node.Settings.KeyLayout.GroupOf(key)];
@@ -97,10 +82,10 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
         return RegisterReply.ToProto(answer with { Next = answer.Next ?? page.Next });
     }
 
-    private Func<IStateMachine, Proto.Reply> Answering(LogGroup group, RegisterQuery query) => machine =>
+    private static Func<IStateMachine, Proto.Reply> Answering(LogGroup group, RegisterQuery query) => machine =>
     {
         var reply = RegisterReply.ToProto(((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs));
-        reply.CanKeepLifetimes = CanKeepLifetimes;
+        reply.CanKeepLifetimes = true;
         return reply;
     };
 }

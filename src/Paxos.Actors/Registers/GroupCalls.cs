@@ -2,7 +2,6 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
-using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Registers;
@@ -12,12 +11,6 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
     private readonly LogCalls calls = new(group, settings);
 
     public SessionContext Context => calls.Sessions;
-
-    public bool CanKeepLifetimes => CanKeep(group);
-
-    public bool CanRenewTogether => calls.CanRenewTogether;
-
-    public static bool CanKeep(LogGroup group) => group.Board.Rules >= LogRules.KeptLifetimes;
 
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {

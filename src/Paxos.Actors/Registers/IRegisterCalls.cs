@@ -1,6 +1,5 @@
 using Paxos.Actors.Log;
 using Paxos.Protocol;
-using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Registers;
@@ -8,12 +7,6 @@ namespace Paxos.Actors.Registers;
 internal interface IRegisterCalls : IRevocable
 {
     SessionContext Context { get; }
-
-    /// <summary>True if all groups are known to have <see cref="LogRules.KeptLifetimes"/>. A client learns it from a read.</summary>
-    bool CanKeepLifetimes { get; }
-
-    /// <summary>True if all groups are known to have <see cref="LogRules.JointRenewals"/>.</summary>
-    bool CanRenewTogether { get; }
 
     Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default);
 

@@ -11,10 +11,6 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
 {
     public SessionContext Context => groups[0].Context;
 
-    public bool CanKeepLifetimes => groups.All(group => group.CanKeepLifetimes);
-
-    public bool CanRenewTogether => groups.All(group => group.CanRenewTogether);
-
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default) =>
         layout.GroupOf(command) is { } only
             ? groups[only].ApplyAsync(command, idempotencyKey, ct, options)

@@ -40,16 +40,12 @@ public readonly record struct RegisterOptions
     internal RegisterOptions Replacing(ulong version) =>
         this with { Condition = new Condition(version), KeepsLifetime = version != 0 && (Ttl is null || Session is null) };
 
-    /// <summary>Returns the options of a plain put that sets again what a read has found, unless these options give others.</summary>
-    internal RegisterOptions PassingOn(TimeSpan? ttl, ulong? session) =>
-        this with { Ttl = Ttl ?? ttl, Session = Session ?? session, KeepsLifetime = false };
-
-    internal RegisterCommand.Put ToPut(string key, ReadOnlyMemory<byte> value, bool keeps = false)
+    internal RegisterCommand.Put ToPut(string key, ReadOnlyMemory<byte> value)
     {
         var ttlMs = Ttl is { } time ? (time < TimeSpan.FromMilliseconds(1) ? 0 : (ulong)Math.Ceiling(time.TotalMilliseconds)) : (ulong?)null;
         return new RegisterCommand.Put(key, new Value(value), Condition.Version, ttlMs)
         {
-            KeepsLifetime = keeps,
+            KeepsLifetime = KeepsLifetime,
             Versions = Condition.Versions,
             Session = NotZero(Session, "session"),
             Fence = NotZero(FencingToken, "fencing token"),

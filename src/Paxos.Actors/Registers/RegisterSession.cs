@@ -56,8 +56,6 @@ internal sealed class RegisterSession(ReplicatedRegisters store, LogSession sess
 
         public SessionKeeper Keeper => store.Keeper;
 
-        public bool CanRenewTogether => store.Calls.CanRenewTogether;
-
         public async Task<Value> SendAsync(Command command, CancellationToken ct)
         {
             try

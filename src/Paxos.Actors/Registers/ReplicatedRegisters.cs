@@ -55,14 +55,8 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         PutAsync(key, value, new RegisterOptions { Condition = condition, Ttl = ttl, IdempotencyKey = idempotencyKey }, ct);
 
     // Encoding copies the value, so the caller may reuse its buffer when this method returns.
-    public Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default) =>
-        options.KeepsLifetime ? new KeepingPut(this, key, value.ToArray(), options, ct).RunAsync()
-        : SendPutAsync(key, value, options, keeps: false, ct);
-
-    /// <param name="keeps">See <see cref="RegisterCommand.Put.KeepsLifetime"/>.</param>
-    public async Task<Written> SendPutAsync(
-        string key, ReadOnlyMemory<byte> value, RegisterOptions options, bool keeps, CancellationToken ct) =>
-        ToWritten(await SendAsync(options.ToPut(key, value, keeps), options.IdempotencyKey, ct).ConfigureAwait(false));
+    public async Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default) =>
+        ToWritten(await SendAsync(options.ToPut(key, value), options.IdempotencyKey, ct).ConfigureAwait(false));
 
     public Task<Written> DeleteAsync(string key, Condition condition = default, string? idempotencyKey = null, CancellationToken ct = default) =>
         RemoveAsync(key, new RegisterOptions { Condition = condition, IdempotencyKey = idempotencyKey }, ct);
@@ -219,7 +213,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         return new Written(result.Happened, result.Created, result.Version);
     }
 
-    public static RegisterItem ToItem(RegisterRow row) => new(row.Key, row.Version, row.Value.Bytes)
+    private static RegisterItem ToItem(RegisterRow row) => new(row.Key, row.Version, row.Value.Bytes)
     {
         Ttl = row.TtlMs == 0 ? null : TimeSpan.FromMilliseconds((long)Math.Min(row.TtlMs, MaxTtlMs)),
         Session = row.Session == 0 ? null : row.Session,

@@ -86,9 +86,6 @@ internal sealed class PaxosMeter : IDisposable
             "paxos.log.idempotency.capacity", "{key}", "The number of idempotency keys at which the group refuses new ones.",
             log => log.Board.Reported.KeyCapacity);
         Counter(
-            "paxos.log.idempotency.evictions", "{key}", "Idempotency keys that were forgotten early, which only log rules 12 do.",
-            log => log.Board.Reported.Counts.KeyEvictions.Value);
-        Counter(
             "paxos.log.applied_commands", "{command}", "Commands that the group's state machine has applied since the cluster was formed.",
             log => (long)log.Board.Progress.Index);
         Counter(

@@ -21,7 +21,7 @@ internal sealed class NodeContext(
 
     public Member Self { get; } = self;
 
-    public ulong Process { get; } = (ulong)settings.Platform.Random.NextInt64(1, long.MaxValue) | EventCount.ExactProcess;
+    public ulong Process { get; } = (ulong)settings.Platform.Random.NextInt64(1, long.MaxValue);
 
     /// <summary>Set only while this node forms a cluster that begins with the data of another one.</summary>
     public Succession Succession { get; init; }
@@ -34,9 +34,6 @@ internal sealed class NodeContext(
     /// other node.
     /// </summary>
     public ulong? RulesCap { private get; init; }
-
-    /// <summary>The rules that this node writes before any command, and that its peers must support.</summary>
-    public ulong OldestRules => RulesCap ?? LogRules.Oldest;
 
     /// <summary>The newest rules that this node tells the others that it supports.</summary>
     public ulong NewestRules => RulesCap ?? Settings.NewestLogRules;

@@ -135,8 +135,9 @@ public sealed class PaxosSettings
         var rules = (ulong)read.Number(setting, 0, (int)LogRules.Newest);
         return rules >= LogRules.Oldest ? rules : throw read.Wrong(
             setting,
-            $"is {rules}, but this release runs only log rules {LogRules.Oldest} or newer. Remove the setting on all nodes. Releases "
-            + "before 0.2.0 can then no longer open the data, so take a backup first");
+            $"is {rules}, but this release runs only log rules {LogRules.Oldest} or newer. Remove the setting on all nodes, or "
+            + $"set {LogRules.Oldest} to keep a way back to 0.5.0. Older releases can then no longer open the data, so take a backup "
+            + "first");
     }
 
     // Each caller gets a Config of its own, because Akka refuses a Config as its own fallback.

@@ -4,6 +4,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
+using Paxos.Protocol.Log;
 using Paxos.Protocol.Membership;
 using Paxos.Protocol.SingleDecree;
 
@@ -27,6 +28,9 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
     public NodeId Self => settings.Node;
 
     public TimeProvider Time => time;
+
+    /// <summary>The log rules that come before any command of this node, and that its peers must support.</summary>
+    public ulong OldestRules { get; init; } = LogRules.Oldest;
 
     public PeerBoard Peers { get; } = new(settings, time);
 
@@ -147,7 +151,15 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
         : null;
 
     /// <summary>Returns why this node cannot do its part in the group, or null.</summary>
-    public string? WhyNotReady(LogBoard log) => log.State.Fault ?? Storage.Trouble ?? log.WhyNotReady(Self);
+    public string? WhyNotReady(LogBoard log) => log.State.Fault ?? Storage.Trouble ?? log.WhyNotReady(Self) ?? WhyRulesAreOld(log);
+
+    /// <summary>Returns what to do if another node leads the log under rules that this node does not run, or null.</summary>
+    public string? WhyRulesAreOld(LogBoard log) =>
+        log is { Rules: > 0 and var rules, State: var state } && rules < OldestRules && state.Leader != default && state.Leader != Self
+            ? $"Group {state.Group} has log rules {rules}, and this node sends no command before rules {OldestRules}. If this lasts, start "
+                + "each member with 0.5.0 and without paxos.log.newest-rules, or remove it. Or stop all nodes once, and start them with "
+                + "this release."
+            : null;
 
     /// <summary>Why this node cannot do its part in the decisions, or null.</summary>
     public string? WhyDecisionsNotReady => Storage.Trouble ?? Decisions.WhyNotReady;

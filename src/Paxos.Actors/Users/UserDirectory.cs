@@ -4,8 +4,6 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Transport;
-using Paxos.Protocol;
-using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Users;
 
@@ -30,7 +28,6 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     private volatile ImmutableSortedDictionary<string, User> users = UserMachine.Nobody;
     private volatile ImmutableHashSet<string> admins = [];
     private IReplicatedMachine<UserChange, bool>? machine;
-    private Func<ulong>? logRules;
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // All changes that were acknowledged before this time are in the users. Null: the node is reading its log again, and meets users who
@@ -41,8 +38,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     private Task? nextRead;
     private long? lastReadAt;
 
-    /// <param name="rules">Returns the log rules that this node has applied in the machine's group.</param>
-    public void Open(IReplicatedMachine<UserChange, bool> replicated, Func<ulong> rules) => (machine, logRules) = (replicated, rules);
+    public void Open(IReplicatedMachine<UserChange, bool> replicated) => machine = replicated;
 
     /// <summary>Catches up after each replay of the log, so that the node knows its users in an outage, even if none has come yet.</summary>
     public async Task KeepKnownAsync(CancellationToken ended)
@@ -144,29 +140,14 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
         }
     }
 
-    /// <exception cref="ArgumentException">The user is invalid, or has a permission that the log rules lack.</exception>
+    /// <exception cref="ArgumentException">The user is invalid.</exception>
     public async Task<bool> ChangeAsync(
         UserChange change, CancellationToken ct, string? idempotencyKey = null, CallOptions options = default)
     {
-        if (change.After?.Permissions.FirstOrDefault(Permission.IsFolder) is { } folder)
-            await DemandFoldersAsync(folder, ct).ConfigureAwait(false);
         var applied = machine is StateMachineClient<UserChange, bool> client
             ? client.With(options).ApplyAsync(change, idempotencyKey, ct)
             : machine!.ApplyAsync(change, idempotencyKey, ct);
         return await applied.ConfigureAwait(false);
-    }
-
-    // A folder also reaches the log of the leases. That needs no check of its own, because all members support the rules of any group.
-    private async Task DemandFoldersAsync(string folder, CancellationToken ct)
-    {
-        if (logRules!() < LogRules.Folders)
-            await ReadAsync(ct).ConfigureAwait(false);
-        if (logRules() < LogRules.Folders)
-        {
-            throw new ArgumentException(
-                $"The permission '{folder}' needs log rules {LogRules.Folders}. Upgrade and start all members, without "
-                + $"paxos.log.newest-rules. Until then, write '{folder}/' for the keys in that folder.");
-        }
     }
 
     // A replay of the log passes through old states, which lack the newer users.

@@ -14,7 +14,6 @@ internal static class EnvelopeFormat
     {
         var proto = ToPart(envelope);
         (proto.Cluster, proto.From, proto.To) = (envelope.Cluster, envelope.From.ToProto(), envelope.To.ToProto());
-        proto.TakesBundles = envelope.Message is Heartbeat;
         proto.Process = envelope.Process;
         foreach (var next in envelope.More ?? [])
             proto.More.Add(ToPart(next));
@@ -84,7 +83,6 @@ internal static class EnvelopeFormat
                 {
                     After = m.After,
                     MorePages = m.MorePages,
-                    KnowsRanges = true,
                     RangesAfter = m.RangesAfter,
                     WantsNames = m.WantsNames,
                 };

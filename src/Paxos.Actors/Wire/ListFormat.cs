@@ -32,7 +32,6 @@ internal static class ListFormat
         Id = m.Id,
         Epoch = m.Epoch,
         Range = ToProto(m.Range),
-        KnowsRanges = true,
         OnlyOpen = m.OnlyOpen,
         RangesAfter = m.RangesAfter,
     };

@@ -8,7 +8,7 @@ namespace Paxos.AspNetCore.Http;
 /// <param name="Leader">The leader of the first group, if this node can reach it.</param>
 /// <param name="Settled"><see cref="NodeStatus.HasSettled"/>. Left out if it is false.</param>
 /// <param name="ZooKeeper">Left out if the node does not serve ZooKeeper's clients.</param>
-/// <param name="Tls"><see cref="NodeStatus.UsesTls"/>. Left out if it is null, and by release 0.4.0.</param>
+/// <param name="Tls"><see cref="NodeStatus.UsesTls"/>. Left out if it is null.</param>
 internal sealed record StatusDocument(
     string Cluster,
     string Node,

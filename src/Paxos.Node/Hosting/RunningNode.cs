@@ -76,7 +76,6 @@ internal sealed class RunningNode : IAsyncDisposable
                 Activity = activity,
                 // The command answers a quarantine and a replaced disk itself, and a probe must not kill it meanwhile.
                 WhyRestartIsNeeded = () => paxos.WhenQuarantined.IsCompleted ? null : paxos.WhyRestartIsNeeded,
-                LogRules = () => paxos.Logs.Membership.Board.Rules,
                 Backup = paxos.BackupAsync,
                 LastCopy = paxos.BackupLastCopyAsync,
                 Users = users,

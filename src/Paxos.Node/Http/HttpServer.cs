@@ -111,7 +111,7 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         if (setup.Registers is { } registers)
         {
             var leaders = new LeaderCheck(() => LeaderCheck.AllGroupsAreLed(decisions.Status), setup.Time);
-            var watch = new RegisterWatch(() => registers, leaders.HasLeader, setup.LogRules, setup.Time, stopping);
+            var watch = new RegisterWatch(() => registers, leaders.HasLeader, setup.Time, stopping);
             var multiKey = registers is ReplicatedRegisters replicated ? new MultiKeyRoutes(() => replicated, () => replicated) : null;
             new RegisterRoutes(() => registers, watch).Map(app, multiKey);
         }

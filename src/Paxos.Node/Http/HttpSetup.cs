@@ -28,9 +28,6 @@ internal sealed record HttpSetup(HostPort Listen, IDecisions Decisions, IRegiste
     /// <inheritdoc cref="StatusRoutes.WhyRestartIsNeeded"/>
     public Func<string?> WhyRestartIsNeeded { get; init; } = () => null;
 
-    /// <summary>Returns the log rules that are in force, as far as this node knows.</summary>
-    public Func<ulong> LogRules { get; init; } = () => Protocol.Log.LogRules.Newest;
-
     /// <summary>Writes a backup to a stream.</summary>
     public Func<Stream, CancellationToken, Task>? Backup { get; init; }
 

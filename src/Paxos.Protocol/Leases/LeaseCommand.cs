@@ -41,7 +41,7 @@ internal abstract record LeaseCommand
     /// A command of a user who may change only some leases. The tickets of all other leases count as ended. A ticket does not say to which
     /// lease it belongs, so only the state machine can check this.
     /// </summary>
-    /// <param name="Permissions">What the user may change. A folder needs <see cref="Log.LogRules.Folders"/>.</param>
+    /// <param name="Permissions">What the user may change.</param>
     /// <param name="Command">A <see cref="Renew"/> or <see cref="Release"/>.</param>
     public sealed record Restricted(ImmutableArray<string> Permissions, LeaseCommand Command) : LeaseCommand;
 

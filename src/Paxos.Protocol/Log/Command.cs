@@ -28,7 +28,7 @@ internal abstract record Command
     /// <param name="Nonce">Unique within the session, see <see cref="Keyed"/>.</param>
     public sealed record KeepAlive(ulong Session, UInt128 Nonce = default) : Command;
 
-    /// <summary>Renews several sessions, with a <see cref="RenewalResult"/>. It needs <see cref="LogRules.JointRenewals"/>.</summary>
+    /// <summary>Renews several sessions, with a <see cref="RenewalResult"/>.</summary>
     /// <param name="Nonce">Unique to the client's call.</param>
     public sealed record KeepAllAlive(EquatableArray<ulong> Sessions, UInt128 Nonce) : Command;
 

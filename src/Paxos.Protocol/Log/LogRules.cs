@@ -14,21 +14,6 @@ internal static class LogRules
     /// <summary>The lowest number that a node runs. A leader brings it into force before any command, so no caller asks for it.</summary>
     public const ulong Oldest = 13;
 
-    /// <summary>From this number on, commands may contain a <see cref="Permission"/> that is a folder.</summary>
-    public const ulong Folders = 13;
-
-    /// <summary>From this number on, every member takes the position of a watch over HTTP.</summary>
-    public const ulong Positions = 13;
-
-    /// <summary>From this number on, a put may keep the deadline and the session of its register.</summary>
-    public const ulong KeptLifetimes = 13;
-
-    /// <summary>From this number on, keys outlive their results. Commands mark transient keys, and batches name the capacity.</summary>
-    public const ulong LastingKeys = 13;
-
-    /// <summary>From this number on, one command may renew several sessions.</summary>
-    public const ulong JointRenewals = 13;
-
     /// <summary>The highest number that this release supports.</summary>
     public const ulong Newest = 14;
 }

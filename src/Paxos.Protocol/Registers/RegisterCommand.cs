@@ -16,8 +16,8 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     public sealed record Put(string Key, Value Value, ulong? Condition = null, ulong? TtlMs = null) : RegisterCommand(Key, Condition)
     {
         /// <summary>
-        /// The key keeps its deadline unless the put has a time to live, and its session unless the put has one. It needs
-        /// <see cref="LogRules.KeptLifetimes"/>, and is no step of a transaction.
+        /// The key keeps its deadline unless the put has a time to live, and its session unless the put has one. It is no
+        /// step of a transaction.
         /// </summary>
         public bool KeepsLifetime { get; init; }
     }
@@ -65,10 +65,7 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
 
     public sealed record RenewSession : OfSession;
 
-    /// <summary>
-    /// Renews these sessions instead of <see cref="Session"/>, and returns a <see cref="RenewalResult"/>. It needs
-    /// <see cref="LogRules.JointRenewals"/>.
-    /// </summary>
+    /// <summary>Renews these sessions instead of <see cref="Session"/>, and returns a <see cref="RenewalResult"/>.</summary>
     public sealed record RenewSessions(EquatableArray<ulong> Ids) : OfSession;
 
     public sealed record CloseSession : OfSession;

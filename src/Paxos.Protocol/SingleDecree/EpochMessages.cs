@@ -17,10 +17,10 @@ internal sealed record InstanceCopy(string Name, Proposal? Accepted, Value? Chos
 /// </param>
 internal sealed record Copy(uint Epoch, ulong After, bool IsPreceded) : EpochMessage
 {
-    /// <summary>The <see cref="Configuration.HasStore"/> of the epoch. Release 0.4.0 chooses the format of its pages by it.</summary>
+    /// <summary>The <see cref="Configuration.HasStore"/> of the epoch.</summary>
     internal bool HasStore { get; init; }
 
-    /// <summary>True if the sender would ignore <see cref="Copies.StoredThrough"/>, as 0.4.0 does in an epoch without a store.</summary>
+    /// <summary>True if the sender would ignore <see cref="Copies.StoredThrough"/>, as old releases do in an epoch without a store.</summary>
     internal bool IgnoresStore { get; init; }
 
     public override string ToString() => $"Copy(epoch {Epoch}, after {After}{(IsPreceded ? ", preceded" : "")})";

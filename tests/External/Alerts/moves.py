@@ -33,7 +33,6 @@ METRICS = [
     ('log_queue_size_bytes', GROUP, '5', '5'),
     ('log_idempotency_keys', GROUP, '60', '90'),
     ('log_idempotency_capacity', GROUP, '100', '100'),
-    ('log_idempotency_evictions_total', GROUP, '0', '+1'),
     ('log_commands_total', GROUP + 'paxos_outcome="overloaded"', '0', '+5'),
     ('log_reads_total', GROUP + 'paxos_outcome="overloaded"', '0', '+5'),
     ('port_refusals_total', 'paxos_port="http",paxos_limit="max-connections"', '0', '+1'),

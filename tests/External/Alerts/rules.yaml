@@ -235,15 +235,12 @@ tests:
         values: '90x60'
       - series: 'paxos_log_idempotency_capacity{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
         values: '100x60'
-      - series: 'paxos_log_idempotency_evictions_total{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
-        values: '0+1x60'
     promql_expr_test:
       - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
         eval_time: 10m
         exp_samples:
           - { labels: '{alertname="PaxosQuotaAlmostReached", paxos_cluster="shop"}', value: 1 }
           - { labels: '{alertname="PaxosIdempotencyKeysAlmostFull", paxos_cluster="shop"}', value: 1 }
-          - { labels: '{alertname="PaxosIdempotencyKeysForgotten", paxos_cluster="shop"}', value: 1 }
   - name: a counter appears with its first refusal
     interval: 1m
     input_series:

@@ -167,8 +167,6 @@ public sealed class LeaseCostSpec
 
         public SessionKeeper Keeper => calls.Keeper;
 
-        public bool CanRenewTogether => calls.CanRenewTogether;
-
         public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
         {
             Commands++;

@@ -108,9 +108,12 @@ public sealed class TypedSettingsTests : IDisposable
         Assert.True(Compose("paxos.init = off", ("PAXOS__INIT", "true")).Settings.Init);
     }
 
-    [Fact]
-    public void Log_rules_below_the_oldest_stop_the_start() =>
-        Assert.Contains("Remove the setting", Assert.Throws<UsageException>(() => Compose("paxos.log.newest-rules = 11")).Message);
+    [Theory]
+    [InlineData(0)]
+    [InlineData(12)]
+    public void Log_rules_below_the_oldest_stop_the_start(int rules) => Assert.Contains(
+        "Remove the setting on all nodes, or set 13",
+        Assert.Throws<UsageException>(() => Compose($"paxos.log.newest-rules = {rules}")).Message);
 
     [Fact]
     public void A_literal_directory_that_holds_a_node_needs_its_full_path()

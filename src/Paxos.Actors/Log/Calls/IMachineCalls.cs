@@ -37,9 +37,6 @@ internal interface ISessionCalls
 
     /// <summary>The one keeper of this process for the log.</summary>
     SessionKeeper Keeper { get; }
-
-    /// <summary>True if the log is known to have <see cref="LogRules.JointRenewals"/>.</summary>
-    bool CanRenewTogether { get; }
 }
 
 /// <summary>What a <see cref="LogSession"/> needs to know about the process in which it runs.</summary>

@@ -25,8 +25,6 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
 
     public SessionKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new SessionKeeper(this));
 
-    public bool CanRenewTogether => group.Board.Rules >= LogRules.JointRenewals;
-
     public WatchSource? Source =>
         group.Lineage is { } lineage ? WatchSource.OfMachine(settings.Cluster, lineage, group.Group.ToString()) : null;
 

@@ -49,6 +49,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         isOfLeases = log.Group.ToString() == ServiceGroups.Leases;
         versions = new VersionGate(node, log);
         client = new LogClient(Incarnations.Draw(node.Platform).Number, node.Settings.Log.Clients, node.Settings.Log.Sessions);
+        client.HoldsCommands = true;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -65,6 +66,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     protected override void OnReceive(object message)
     {
         now = node.Now;
+        ReleaseCommands();
         switch (message)
         {
             case LogOpened opened:
@@ -118,6 +120,16 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             open.Log.Board.Reported.Counts.PendingCalls = commands.Count + reads.Count;
     }
 
+    // Invariant: no command enters the log before the oldest rules, because replicas would reject or skip it. A leader of this release
+    // writes them first, but one of the previous release waits for all members.
+    private void ReleaseCommands()
+    {
+        if (!client.HoldsCommands || board.Rules < node.Board.OldestRules)
+            return;
+        client.HoldsCommands = false;
+        client.Flush(now, effects);
+    }
+
     private void OnCall(object call)
     {
         switch (call)
@@ -167,7 +179,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     // Only the library calls the group of the leases.
     private void SubmitKeyed(LogCommand command, string key) => client.SubmitKeyed(
         lastCall, TransientKeys.Unmark(key), command.Payload, now, effects, command.RepeatedWithinMs, command.Generation, command.Origin,
-        isTransient: board.Rules >= LogRules.LastingKeys && (isOfLeases || TransientKeys.Includes(key)));
+        isTransient: isOfLeases || TransientKeys.Includes(key));
 
     private void OnCommand(LogCommand command)
     {
@@ -425,6 +437,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     private NotAppliedException NotApplied(CallRejection reason) => reason == CallRejection.Overloaded
         ? new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls are in progress (paxos.log.max-in-flight, max-in-flight-bytes, queue-bytes). Try again later.")
+        : client.HoldsCommands && node.Board.WhyRulesAreOld(board) is { } why ? new NotAppliedException(NotAppliedReason.NoQuorum, why)
         : new NotAppliedException(
             NotAppliedReason.NoQuorum,
             "There is no leader, or the leader is unreachable. Nothing was proposed. " + (IsPending

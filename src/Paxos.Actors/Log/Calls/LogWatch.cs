@@ -10,9 +10,6 @@ namespace Paxos.Actors.Log;
 /// <summary>How fresh the resets of a watch are, and how long it waits for them. The default is that of an app's watch.</summary>
 internal readonly record struct WatchMode
 {
-    /// <summary>The start of the message when <see cref="Patience"/> has passed. The CLI of 0.4.0 waits if it reads this text.</summary>
-    public const string NotCurrent = "This node cannot get the current state.";
-
     public static readonly WatchMode Local = new() { IsLocal = true };
 
     /// <summary>True: a reset has the node's own state, and needs no quorum.</summary>
@@ -104,7 +101,7 @@ internal sealed class LogWatch<TEvent>(
         catch (NotAppliedException e) when (MayPass(e.Reason))
         {
             if (time.GetElapsedTime(since) >= mode.Patience)
-                throw new NotAppliedException(e.Reason, $"{WatchMode.NotCurrent} {e.Message}");
+                throw new NotAppliedException(e.Reason, $"This node cannot get the current state. {e.Message}");
         }
         await Task.Delay(RetryAfter, time, ct).ConfigureAwait(false);
         return false;

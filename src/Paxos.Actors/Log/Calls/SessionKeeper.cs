@@ -9,7 +9,7 @@ namespace Paxos.Actors.Log;
 
 /// <summary>
 /// Renews the sessions that one process has in one log, and ends those that it cannot renew in time. All of them share one alarm, and
-/// share their renewals if the log has <see cref="LogRules.JointRenewals"/>.
+/// share their renewals.
 /// </summary>
 /// <remarks>
 /// Invariant: a session gets no further renewal while one is in flight, until half of the time that the session had left has passed. So a
@@ -85,7 +85,7 @@ internal sealed class SessionKeeper(ISessionCalls calls)
     // Returns the renewals to send, and sets the alarm.
     private List<Attempt> Plan(List<LogSession> overdue)
     {
-        var (clockNow, now, isJoint) = (context.Clock.GetTimestamp(), Time.GetTimestamp(), calls.CanRenewTogether);
+        var (clockNow, now) = (context.Clock.GetTimestamp(), Time.GetTimestamp());
         var (pause, isAnyDue) = (TimeSpan.MaxValue, false);
         List<LogSession> renewed = [];
         foreach (var (session, last) in sessions)
@@ -106,19 +106,19 @@ internal sealed class SessionKeeper(ISessionCalls calls)
                 pause = Min(pause, untilDue);
             isAnyDue |= untilDue <= TimeSpan.Zero;
             // A session that is half due joins the others, so that sessions with one timeout soon share all their renewals.
-            if (untilDue <= TimeSpan.Zero || (isJoint && untilRepeat <= TimeSpan.Zero && silence >= session.RenewAfter / 2))
+            if (untilDue <= TimeSpan.Zero || (untilRepeat <= TimeSpan.Zero && silence >= session.RenewAfter / 2))
                 renewed.Add(session);
         }
         if (pause != TimeSpan.MaxValue)
             CheckWithin(Max(pause, MinPause));
-        return isAnyDue ? Begin(renewed, isJoint ? RenewalResult.MaxSessions : 1) : [];
+        return isAnyDue ? Begin(renewed) : [];
     }
 
-    private List<Attempt> Begin(IEnumerable<LogSession> renewed, int perCommand)
+    private List<Attempt> Begin(List<LogSession> renewed)
     {
         var (clockNow, now) = (context.Clock.GetTimestamp(), Time.GetTimestamp());
         List<Attempt> attempts = [];
-        foreach (var some in renewed.Chunk(perCommand))
+        foreach (var some in renewed.Chunk(RenewalResult.MaxSessions))
         {
             var patience = some.Min(session => Max(session.Interval, (session.MaxSilence - session.SilenceAt(clockNow)) / 2));
             attempts.Add(new Attempt(some, clockNow, now) { Patience = patience });
@@ -139,15 +139,6 @@ internal sealed class SessionKeeper(ISessionCalls calls)
                 session.Renew(attempt.SentAt);
             foreach (var session in attempt.Sessions.Where(each => ended.Contains(each.Number)))
                 session.OnExpired();
-        }
-        // The member's group has older rules than this process has heard of, for example after a restore.
-        catch (ArgumentException) when (attempt.Sessions.Length > 1)
-        {
-            List<Attempt> singles;
-            lock (gate)
-                singles = Begin(attempt.Sessions.Where(session => sessions.GetValueOrDefault(session) == attempt), perCommand: 1);
-            foreach (var single in singles)
-                _ = RenewAsync(single);
         }
         catch (Exception e) when (e is PaxosException or ArgumentException or OperationCanceledException)
         {

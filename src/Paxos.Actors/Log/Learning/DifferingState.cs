@@ -28,7 +28,7 @@ internal sealed class DifferingState
     private readonly DurableFile files = new();
     private readonly DifferenceMark inHash;
 
-    // Release 0.3.0 wrote .differs for a hash too. This mark says that the file is for results.
+    // An old data directory has .differs for a hash too. This mark says that the file is for results.
     private readonly DifferenceMark inResults;
 
     // The slot of the newest difference in results. It is also set if the disk has refused the file.

@@ -49,11 +49,8 @@ internal sealed class LinkedPart
 
     /// <summary>Locks the target without a change to any file. Returns null if no directory has taken the target yet.</summary>
     /// <exception cref="PaxosConfigurationException">The target is in use.</exception>
-    public FileStream? Hold()
-    {
-        RefuseOpenSegments();
-        return File.Exists(ownerFile) ? Locked(() => new FileStream(ownerFile, FileMode.Open, FileAccess.Read, FileShare.None)) : null;
-    }
+    public FileStream? Hold() =>
+        File.Exists(ownerFile) ? Locked(() => new FileStream(ownerFile, FileMode.Open, FileAccess.Read, FileShare.None)) : null;
 
     /// <summary>Returns a sentence that names the other directory to which the target belongs, or null if there is none.</summary>
     /// <param name="held">From <see cref="Hold"/>.</param>
@@ -108,16 +105,6 @@ internal sealed class LinkedPart
         && File.Exists(Path.Combine(other, DataDirectory.IdentityName))
         && !FileNode.AreSame(other, directory)
         && FileNode.AreSame(Path.Combine(other, Name), target);
-
-    // A node of an earlier version has no file for the owner, but .NET holds a shared lock on the segment that the node writes.
-    private void RefuseOpenSegments()
-    {
-        if (Name != DataDirectory.Segments || File.Exists(ownerFile))
-            return;
-        using var files = new SegmentFiles(target);
-        foreach (var number in files.Numbers().TakeLast(2))
-            Locked(() => new FileStream(files.PathOf(number), FileMode.Open, FileAccess.Read, FileShare.None)).Dispose();
-    }
 
     private FileStream Locked(Func<FileStream> open)
     {

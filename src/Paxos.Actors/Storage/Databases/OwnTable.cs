@@ -31,7 +31,7 @@ internal sealed class OwnTable(PluginSection plugin, string directory, NodeId no
 
     private bool IsChosen => plugin.HasDefaultTable && plugin.Is<SqlWriteJournal>() && (File.Exists(file) || (isEmpty && IsOn(plugin)));
 
-    // Release 0.3.0 names the table of a long id only by the id's end. Its nodes keep that table.
+    // Early releases named the table of a long id only by the id's end. A node that has such a table keeps it.
     private string Table => IsLong && (!File.Exists(file) || ReadFile().Contains(HashedTable, StringComparison.Ordinal))
         ? HashedTable
         : TableOf(MaxNodeCharacters);

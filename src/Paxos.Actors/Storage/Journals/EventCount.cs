@@ -6,12 +6,6 @@ namespace Paxos.Actors.Storage;
 /// <param name="start">The number of events when the node started. Null: it is unknown, and the peers hear 0.</param>
 internal sealed class EventCount(ulong? start)
 {
-    /// <summary>
-    /// Set in the number of each process. Release 0.4.0 reads it as "counts the records in PostgreSQL without gaps". After a rollback, it
-    /// would otherwise compare its peers' counts with a higher number, and miss an older copy.
-    /// </summary>
-    public const ulong ExactProcess = 1UL << 63;
-
     private ulong written = start ?? 0;
 
     // The number of writes that this process has begun. It is negative after Freeze.

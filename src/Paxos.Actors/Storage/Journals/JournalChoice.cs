@@ -28,7 +28,7 @@ internal readonly record struct JournalChoice(string Plugin, bool WantsSegments)
     private static bool IsSqlConfigured(ActorSystem system) => system.Settings.Config.GetConfig(SqlSection) is var section
         && (AppDataOptions.AreNamedFor(system, section) || Differs(section.Root, PaxosSettings.Defaults().GetValue(SqlSection)));
 
-    // The file does not say which plugin has written it, and a node of 0.4.0 without the setting ran on Akka.Persistence.Sql.
+    // The file does not say which plugin has written it, and a node from before 0.5.0 without the setting ran on Akka.Persistence.Sql.
     private static bool HasOnlySqliteFile(DataDirectory directory) =>
         directory.IsFormed && File.Exists(directory.JournalFile) && !Directory.Exists(directory.SegmentDirectory);
 

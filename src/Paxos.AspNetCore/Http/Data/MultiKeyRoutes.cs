@@ -1,7 +1,6 @@
 using Paxos.Actors.Reception;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
-using Paxos.Protocol.Log;
 
 namespace Paxos.AspNetCore.Http;
 
@@ -52,8 +51,7 @@ internal sealed class MultiKeyRoutes(Func<ReplicatedRegisters> registers, Func<R
     {
         if (await RequestBody.ReadAsync(context, TransactionDocument.MaxBytes) is not { } body)
             return Problem.TransactionTooLarge(TransactionDocument.MaxBytes);
-        var isFromCli = TransientKeys.IsOfCli($"{context.Request.Headers[RepeatHeaders.IdempotencyKey]}");
-        var transaction = TransactionDocument.Parse(body, isFromCli);
+        var transaction = TransactionDocument.Parse(body);
         var (key, memory) = (RegisterInputs.IdempotencyKey(context), RequestMemory.Of(context));
         // The items of a long transaction, and their results, need several times the memory of their text.
         var itemBytes = ItemBytes * Math.Max(0, transaction.If.Count + transaction.Then.Count + transaction.Else.Count - FreeItems);

@@ -6,9 +6,7 @@ using Paxos.Actors.Registers;
 namespace Paxos.AspNetCore.Http;
 
 /// <summary>Writes server-sent events. A client resumes after the last <c>id</c> that it received.</summary>
-/// <param name="allTakePositions">False: a node of 0.4.0 may get the next request, and refuses any id but a revision.</param>
-/// <param name="clientHasId">The client has an id to resume after.</param>
-internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, Func<bool> allTakePositions, bool clientHasId)
+internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix)
 {
     /// <summary>
     /// A larger value is encoded and sent in pieces, so that a slow client holds no copy of it. Base64 pads no multiple of 3.
@@ -37,22 +35,10 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
     public Task WriteCommentAsync(string text, CancellationToken ct) => WriteAsync(Comment(text), ct);
 
     // The id keeps the position of an idle watch inside the history.
-    private Task WriteProgressAsync(RegisterEvent e, CancellationToken ct)
-    {
-        var id = allTakePositions() ? IdOf(e.Position) : "";
-        return WriteAsync(string.Create(CultureInfo.InvariantCulture, $": {RegisterWatch.Applied}{e.Revision}\n{id}\n"), ct);
-    }
+    private Task WriteProgressAsync(RegisterEvent e, CancellationToken ct) =>
+        WriteAsync(string.Create(CultureInfo.InvariantCulture, $": {RegisterWatch.Applied}{e.Revision}\n{IdOf(e.Position)}\n"), ct);
 
-    private string IdOf(WatchPosition position)
-    {
-        var (hadId, isExact) = (clientHasId, allTakePositions());
-        // Without an id, the client keeps its last one, and gets the whole transaction again.
-        if (!isExact && position.Count > 0)
-            return "";
-        clientHasId = isExact || !position.IsInReset;
-        // An empty id deletes the last one, from which a client with a part of a reset must not resume.
-        return clientHasId ? $"id: {(isExact ? position : position.Revision)}\n" : hadId ? "id:\n" : "";
-    }
+    private static string IdOf(WatchPosition position) => $"id: {position}\n";
 
     private Task WriteEventAsync(RegisterEvent e, CancellationToken ct)
     {
@@ -65,7 +51,6 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
         };
         var document = new RegisterDocument(e.Key, e.Version, e.Value)
         {
-            // The CLI of 0.4.0 reads it if the id is no number.
             Revision = WatchStep.Of(e, isPrefix).Revision,
             Position = e.Position.ToString(),
             More = e.HasMore,

@@ -62,7 +62,8 @@ internal sealed class RegisterRoutes(Func<IRegisterStore> registers, RegisterWat
             context.Response.Headers[TtlHeader] = ttl.ToString(CultureInfo.InvariantCulture);
         if (item.Session is { } session)
             context.Response.Headers[SessionHeader] = session.ToString(CultureInfo.InvariantCulture);
-        if (item is not { Ttl: null, Session: null } && registers() is ReplicatedRegisters { Calls.CanKeepLifetimes: true })
+        // Without it, the CLI of 0.5.0 imitates a put that keeps the lifetime.
+        if (item is not { Ttl: null, Session: null })
             context.Response.Headers[KeepHeader] = "true";
         if (conditions.IsKnown(item.Version))
         {

@@ -1,15 +1,13 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
-using Paxos.Protocol.Log;
 
 namespace Paxos.AspNetCore.Http;
 
 /// <summary>Sends the changes of registers as server-sent events.</summary>
 /// <param name="hasLeader">Without a leader, this node receives no changes.</param>
 /// <param name="stopping">Ends the watches, which would otherwise delay the stop of the server.</param>
-internal sealed class RegisterWatch(
-    Func<IRegisterStore> registers, Func<bool> hasLeader, Func<ulong> logRules, TimeProvider time, CancellationToken stopping)
+internal sealed class RegisterWatch(Func<IRegisterStore> registers, Func<bool> hasLeader, TimeProvider time, CancellationToken stopping)
 {
     public const string ContentType = "text/event-stream";
     public const string LastEventId = "Last-Event-ID";
@@ -31,8 +29,7 @@ internal sealed class RegisterWatch(
         var watch = (registers() as ReplicatedRegisters)?.WatchAsync(keyOrPrefix, isPrefix, after, mode, ended.Token)
             ?? registers().WatchAsync(keyOrPrefix, isPrefix, after, ct: ended.Token);
         await using var events = watch.GetAsyncEnumerator(ended.Token);
-        var writer = new RegisterEventWriter(
-            context.Response, isPrefix, () => logRules() >= LogRules.Positions, clientHasId: after is not null);
+        var writer = new RegisterEventWriter(context.Response, isPrefix);
         var next = events.MoveNextAsync().AsTask();
         // If the watch is refused at once, the response gets the error's status code. Otherwise the headers do not wait for the first
         // event.

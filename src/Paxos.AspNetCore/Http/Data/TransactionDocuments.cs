@@ -14,11 +14,8 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
     /// <summary>The remedy for the field <c>value</c>, which is ambiguous because many words are valid base64.</summary>
     private const string NoValue = "Use the field text for a text, or the field base64 for bytes, instead of value.";
 
-    private const string BenchPrefix = "bench/";
-
-    /// <param name="isFromCli">True: the field <c>value</c> is base64, because the CLI of 0.4.0 sends it for a session or a fence.</param>
     /// <exception cref="ArgumentException">The bytes are not a transaction.</exception>
-    public static RegisterTransaction Parse(byte[] body, bool isFromCli = false)
+    public static RegisterTransaction Parse(byte[] body)
     {
         if (!RequestBody.IsText(body))
             throw new ArgumentException("The transaction is not UTF-8.");
@@ -29,12 +26,11 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
         try
         {
             var document = Read(text);
-            var takesValue = isFromCli || IsOfBench(document);
             return new RegisterTransaction
             {
-                If = Convert("if", document?.If, check => check.ToCheck(takesValue)),
-                Then = Convert("then", document?.Then, step => step.ToStep(takesValue)),
-                Else = Convert("else", document?.Else, step => step.ToStep(takesValue)),
+                If = Convert("if", document?.If, check => check.ToCheck()),
+                Then = Convert("then", document?.Then, step => step.ToStep()),
+                Else = Convert("else", document?.Else, step => step.ToStep()),
             };
         }
         catch (JsonException e)
@@ -42,15 +38,6 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
             throw new ArgumentException($"The transaction is invalid in line {e.LineNumber + 1}, at {Excerpt.Of(e.Path)}: {Explain(e)}", e);
         }
     }
-
-    /// <summary>Returns the bytes of a check or a step.</summary>
-    public static byte[]? BytesOf(byte[]? base64, byte[]? value, bool takesValue) =>
-        value is null ? base64 : takesValue && base64 is null ? value : throw new ArgumentException(NoValue);
-
-    // The benchmark of 0.4.0 sends no idempotency key, and always this transaction.
-    private static bool IsOfBench(TransactionDocument? document) =>
-        document is { If: [{ Exists: true, Key: { } first }, { Exists: true }], Then: [{ Op: "put" }, { Op: "put" }], Else: null }
-        && first.StartsWith(BenchPrefix, StringComparison.Ordinal);
 
     // Programs send the exact form, which needs only one pass. For a string, the serializer would take three times its length from
     // .NET's shared pool, which then keeps such a buffer for each thread.
@@ -116,24 +103,22 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
     }
 }
 
-/// <param name="Value">The name of <paramref name="Base64"/> in the CLI of 0.4.0.</param>
 internal sealed record CheckDocument(
     string? Key,
     ulong? Version = null,
     byte[]? Base64 = null,
     string? Text = null,
     bool? Exists = null,
-    string? Relation = null,
-    byte[]? Value = null)
+    string? Relation = null)
 {
     // In the order of RegisterRelation.
     private static readonly string[] Relations = ["=", "!=", "<", ">"];
 
-    public RegisterCheck ToCheck(bool takesValue)
+    public RegisterCheck ToCheck()
     {
         var key = Key ?? throw new ArgumentException("The key is missing.");
         var relation = (RegisterRelation)Array.IndexOf(Relations, QueryValues.Choice("relation", Relation is null or "==" ? "=" : Relation, Relations));
-        return (Version, TransactionDocument.BytesOf(Base64, Value, takesValue), Text, Exists) switch
+        return (Version, Base64, Text, Exists) switch
         {
             ({ } version, null, null, null) => RegisterCheck.Version(key, version, relation),
             (null, { } value, null, null) => RegisterCheck.Value(key, value, relation),
@@ -145,7 +130,6 @@ internal sealed record CheckDocument(
     }
 }
 
-/// <param name="Value">The name of <paramref name="Base64"/> in the CLI of 0.4.0.</param>
 /// <param name="Ttl">Seconds, or a text with units.</param>
 internal sealed record StepDocument(
     string? Op,
@@ -154,22 +138,20 @@ internal sealed record StepDocument(
     string? Text = null,
     JsonElement? Ttl = null,
     ulong? Session = null,
-    ulong? Fence = null,
-    byte[]? Value = null)
+    ulong? Fence = null)
 {
-    public RegisterStep ToStep(bool takesValue)
+    public RegisterStep ToStep()
     {
         var key = Key ?? throw new ArgumentException("The key is missing.");
-        var bytes = TransactionDocument.BytesOf(Base64, Value, takesValue);
-        var isBare = bytes is null && this is { Text: null, Ttl: null, Session: null };
+        var isBare = this is { Base64: null, Text: null, Ttl: null, Session: null };
         var op = Op?.ToUpperInvariant() switch { "SET" => "put", "DEL" => "delete", _ => Op ?? "" };
         return QueryValues.Choice("op", op, ["get", "put", "delete"]) switch
         {
             "get" => isBare && Fence is null ? RegisterStep.Get(key) : throw new ArgumentException("A get takes only a key."),
             "delete" => isBare ? RegisterStep.Delete(key, Fence) : throw new ArgumentException("A delete takes only a key and a fence."),
-            _ when (bytes is null) == (Text is null) =>
+            _ when (Base64 is null) == (Text is null) =>
                 throw new ArgumentException("A put needs either the field text or the field base64."),
-            _ => RegisterStep.Put(key, bytes ?? Encoding.UTF8.GetBytes(Text!), RegisterInputs.Ttl(Ttl?.ToString()), Session, Fence),
+            _ => RegisterStep.Put(key, Base64 ?? Encoding.UTF8.GetBytes(Text!), RegisterInputs.Ttl(Ttl?.ToString()), Session, Fence),
         };
     }
 }

@@ -20,13 +20,7 @@ internal abstract record Answer
         public string Value => Encoding.UTF8.GetString(Bytes);
     }
 
-    public sealed record Found(ulong Version, byte[] Value, ulong? Session = null) : Settled
-    {
-        public TimeSpan? Ttl { get; init; }
-
-        /// <summary>The key has a deadline or a session, and all nodes take a write that keeps them.</summary>
-        public bool CanKeepLifetime { get; init; }
-    }
+    public sealed record Found(ulong Version, byte[] Value, ulong? Session = null) : Settled;
 
     public sealed record Absent : Settled;
 

@@ -1,9 +1,7 @@
-using System.Globalization;
-
 namespace Paxos.Node.Cli;
 
 /// <summary>A server-sent event or a comment.</summary>
-internal readonly record struct StreamItem(ulong? Id, string Event, string Data, string? Comment);
+internal readonly record struct StreamItem(string Event, string Data, string? Comment);
 
 // Comments are returned too, because a node reports its progress and the end of the stream in them.
 internal sealed class EventStream(TextReader reader)
@@ -11,14 +9,13 @@ internal sealed class EventStream(TextReader reader)
     /// <summary>Returns null at the end of the stream.</summary>
     public async Task<StreamItem?> NextAsync(CancellationToken ct)
     {
-        ulong? id = null;
         var (name, data) = ("", (string?)null);
         while (await reader.ReadLineAsync(ct) is { } line)
         {
             if (line.Length == 0)
             {
                 if (data is not null)
-                    return new StreamItem(id, name, data, null);
+                    return new StreamItem(name, data, null);
                 continue;
             }
             var colon = line.IndexOf(':');
@@ -28,10 +25,7 @@ internal sealed class EventStream(TextReader reader)
             switch (field)
             {
                 case "":
-                    return new StreamItem(null, "", "", value);
-                case "id":
-                    id = ulong.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
-                    break;
+                    return new StreamItem("", "", value);
                 case "event":
                     name = value;
                     break;

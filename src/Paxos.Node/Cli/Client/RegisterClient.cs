@@ -15,13 +15,7 @@ internal sealed class RegisterClient(NodeClient node)
             {
                 HttpStatusCode.OK when VersionOf(response) is { } version =>
                     new Answer.Found(
-                        version, await response.Content.ReadAsByteArrayAsync(token), NumberOf(response, RegisterRoutes.SessionHeader))
-                    {
-                        Ttl = NumberOf(response, RegisterRoutes.TtlHeader) is { } seconds
-                            ? TimeSpan.FromSeconds((long)Math.Min(seconds, long.MaxValue / TimeSpan.TicksPerSecond))
-                            : null,
-                        CanKeepLifetime = response.Headers.Contains(RegisterRoutes.KeepHeader),
-                    },
+                        version, await response.Content.ReadAsByteArrayAsync(token), NumberOf(response, RegisterRoutes.SessionHeader)),
                 HttpStatusCode.NotFound => await AbsentAsync(response, token),
                 _ => null,
             },
@@ -141,5 +135,5 @@ internal sealed class RegisterClient(NodeClient node)
             : null;
 
     // All attempts to send one write must use the same key.
-    public static string NewIdempotencyKey() => string.Create(CultureInfo.InvariantCulture, $"{TransientKeys.CliPrefix}{Guid.NewGuid():N}");
+    public static string NewIdempotencyKey() => string.Create(CultureInfo.InvariantCulture, $"{TransientKeys.Prefix}{Guid.NewGuid():N}");
 }

@@ -38,7 +38,6 @@ internal sealed class WatchClient(NodeClient node, IReadOnlyList<Uri> endpoints,
             if (!hasWarned)
                 await warn($"no node serves the watch yet ({string.Join("; ", said.Select(line => line.Trim()))}). It waits for one.");
             (hasWarned, next) = (true, server is null ? next : After(server));
-            streams.MayRestart = true;
             await Task.Delay(server is null ? BetweenRounds : BetweenStreams, ct);
         }
     }

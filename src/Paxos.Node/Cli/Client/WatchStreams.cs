@@ -5,10 +5,7 @@ using Paxos.Actors.Registers;
 
 namespace Paxos.Node.Cli;
 
-/// <summary>
-/// Reads the streams of one watch, each from the position at which the last one ended. A node makes and honors the positions. A node of
-/// 0.4.0 knows only revisions, so the cursor does that for it.
-/// </summary>
+/// <summary>Reads the streams of one watch, each from the position at which the last one ended.</summary>
 internal sealed class WatchStreams(NodeClient node, string keyOrPrefix, bool isPrefix, WatchPosition? from, Func<WatchReport, Task> tell)
 {
     // Three missing progress reports. A node sends one every five seconds (paxos.log.watch-progress).
@@ -25,32 +22,15 @@ internal sealed class WatchStreams(NodeClient node, string keyOrPrefix, bool isP
     /// <summary>True if a node has sent an event or its progress. The position then belongs to the cluster of the endpoints.</summary>
     public bool HasBegun { get; private set; }
 
-    /// <summary>True: a node that cannot check the first position begins with a reset. False: another node is asked first.</summary>
-    public bool MayRestart { private get; set; }
-
     /// <summary>Returns why the stream has ended or was refused, and whether it has shown that the node follows its cluster.</summary>
     public async Task<(Answer.Unsettled End, bool HasServed)> FollowAsync(Uri endpoint, CancellationToken ct)
     {
-        var before = cursor.Position;
         (openedAt, hasServed) = (Stopwatch.GetTimestamp(), false);
-        cursor.Begin();
-        var (response, refusal) = await OpenAsync(endpoint, before, ct);
-        var isRefused = refusal is Answer.Invalid { Detail: var detail }
-            && detail.StartsWith(RegisterWatch.LastEventId, StringComparison.Ordinal);
-        if (isRefused)
-        {
-            if (!HasBegun && before?.Source != 0)
-            {
-                if (!MayRestart)
-                    return (new Answer.Refused("it runs 0.4.0, which cannot check a position, so it can only send a reset"), false);
-                cursor = new WatchCursor(null, keyOrPrefix, isPrefix);
-            }
-            (response, refusal) = await OpenAsync(endpoint, cursor.Begin(), ct);
-        }
+        var (response, refusal) = await OpenAsync(endpoint, cursor.Position, ct);
         if (response is null)
             return (refusal as Answer.Unsettled ?? new Answer.Unreachable("it sent an unexpected answer"), false);
         using (response)
-            return (await ReadAsync(response, mayRepeat: isRefused, ct), hasServed);
+            return (await ReadAsync(response, ct), hasServed);
     }
 
     private async Task<(HttpResponseMessage? Stream, Answer? Failure)> OpenAsync(Uri endpoint, WatchPosition? after, CancellationToken ct)
@@ -68,8 +48,7 @@ internal sealed class WatchStreams(NodeClient node, string keyOrPrefix, bool isP
         return opened;
     }
 
-    /// <param name="mayRepeat">The stream has begun before the position. Behind a load balancer, a node of any release may send it.</param>
-    private async Task<Answer.Unsettled> ReadAsync(HttpResponseMessage response, bool mayRepeat, CancellationToken ct)
+    private async Task<Answer.Unsettled> ReadAsync(HttpResponseMessage response, CancellationToken ct)
     {
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(ct);
         try
@@ -80,7 +59,7 @@ internal sealed class WatchStreams(NodeClient node, string keyOrPrefix, bool isP
             {
                 if (item.Comment is null)
                 {
-                    if (await TakeAsync(item, mayRepeat) is { } failure)
+                    if (await TakeAsync(item) is { } failure)
                         return failure;
                 }
                 else if (Applied(item.Comment) is { } applied)
@@ -121,26 +100,17 @@ internal sealed class WatchStreams(NodeClient node, string keyOrPrefix, bool isP
     }
 
     // Returns null, or why the stream is of no use.
-    private async Task<Answer.Unsettled?> TakeAsync(StreamItem item, bool mayRepeat)
+    private async Task<Answer.Unsettled?> TakeAsync(StreamItem item)
     {
-        if (JsonSerializer.Deserialize(item.Data, DataJson.Http.RegisterDocument) is not { } register
-            || (register.Revision ?? item.Id) is not { } revision)
-            return new Answer.Unreachable("the server there is not a paxos node");
-        // A numeric id marks the last event of a reset.
-        var step = item.Event == RegisterWatch.Reset
-            ? new WatchStep(RegisterEventKind.Reset, revision, register.Key, IsLast: item.Id is not null)
-            : new WatchStep(RegisterEventKind.Put, revision, register.Key, IsLast: !register.More);
-        if (!mayRepeat && WatchPosition.TryParse(register.Position, out var position))
-            cursor = new WatchCursor(position, keyOrPrefix, isPrefix);
-        else if (IsLocal && cursor.IsBehind(step))
-            return new Answer.Refused("the node is behind");
-        else if (!cursor.Take(step))
-            return null;
+        if (JsonSerializer.Deserialize(item.Data, DataJson.Http.RegisterDocument) is not { Revision: { } revision } register
+            || !WatchPosition.TryParse(register.Position, out var position))
+            return new Answer.Unreachable("it is not a paxos node, or runs a release before 0.5.0. Upgrade the nodes before the CLI");
+        cursor = new WatchCursor(position, keyOrPrefix, isPrefix);
         (HasBegun, hasServed) = (true, true);
         await tell(new WatchReport(item.Event, register.More ? revision - 1 : revision, register.Key, register.Version, register.Value)
         {
             More = register.More,
-            Position = cursor.Position!.Value.ToString(),
+            Position = position.ToString(),
         });
         return null;
     }

@@ -4,7 +4,7 @@ using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
 
-/// <summary><c>paxos delete --prefix P --dry-run</c>. It only reads, because a node of 0.4.0 has no dry run of a delete.</summary>
+/// <summary><c>paxos delete --prefix P --dry-run</c>. It only reads, because the HTTP API has no dry run of a delete.</summary>
 internal static class DeletePreview
 {
     private const int ShownKeys = 10;

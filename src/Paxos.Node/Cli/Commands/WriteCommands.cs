@@ -99,24 +99,8 @@ internal static class WriteCommands
     private static async Task<int> WriteAsync(ClientRun run, string key, string text, RegisterOptions options, CancellationToken ct)
     {
         ArgumentText.Name("KEY", key);
-        var mustAsk = options.KeepsLifetime;
         var value = await RegisterArguments.ReadValueAsync(run.Terminal, text, ct);
-        return await SendAsync(run, key, WriteAtAsync, ct);
-
-        // A node of release 0.4.0 would ignore the order to keep the lifetime. Only one node is asked, so all get the same write.
-        async Task<Answer> WriteAtAsync(RegisterClient client, Uri endpoint, CancellationToken token)
-        {
-            if (mustAsk)
-            {
-                var read = await client.ReadAsync(endpoint, key, Consistency.Linearizable, token);
-                // No write has been sent yet, so a read without a result leaves nothing unknown.
-                if (read is not (Answer.Found or Answer.Absent))
-                    return read is Answer.Unknown unknown ? new Answer.Refused(unknown.Detail) : read;
-                var found = read as Answer.Found;
-                (mustAsk, options) = (false, found is { CanKeepLifetime: true } ? options : options.PassingOn(found?.Ttl, found?.Session));
-            }
-            return await client.WriteAsync(endpoint, key, value, options, token);
-        }
+        return await SendAsync(run, key, (client, endpoint, token) => client.WriteAsync(endpoint, key, value, options, token), ct);
     }
 
     private static async Task<int> SendAsync(ClientRun run, string key, Func<RegisterClient, Uri, CancellationToken, Task<Answer>> send, CancellationToken ct)

@@ -5,7 +5,7 @@ using Paxos.Node.Primitives;
 namespace Paxos.Node.Hosting;
 
 /// <summary>
-/// Refuses a start that would separate a node from its votes. Releases up to 0.4.0 ignore a variable such as <c>Paxos__DataDir</c> if the
+/// Refuses a start that would separate a node from its votes. Releases before 0.5.0 ignore a variable such as <c>Paxos__DataDir</c> if the
 /// other settings lead to an existing node, so that node may have run while the variable was set.
 /// </summary>
 internal static class ExistingNode

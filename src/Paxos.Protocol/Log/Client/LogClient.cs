@@ -43,6 +43,9 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
 
     public long PendingBytes => pendingBytes;
 
+    /// <summary>True: commands wait as if there were no leader. Reads go on.</summary>
+    public bool HoldsCommands { get; set; }
+
     /// <summary>Adds a command for the state machine. <see cref="Flush"/> sends it.</summary>
     /// <param name="callId">The host's number for the call. It must not have been used before.</param>
     /// <param name="generation">As in <see cref="Command.Apply.Generation"/>.</param>
@@ -109,7 +112,7 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     {
         if (leader != default)
         {
-            if (queue.Count > 0)
+            if (queue.Count > 0 && !HoldsCommands)
             {
                 if (!session.IsOpening && queue.Any(call => NeedsSession(call, now)))
                     Open(now, effects, atOnce: true);

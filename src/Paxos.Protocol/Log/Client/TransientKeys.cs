@@ -7,11 +7,11 @@ namespace Paxos.Protocol.Log;
 /// </summary>
 internal static class TransientKeys
 {
-    /// <summary>The CLI of every release appends 32 hexadecimal digits.</summary>
-    public const string CliPrefix = "paxos-";
+    /// <summary>The documented prefix, for the CLI, proxies and the web UI.</summary>
+    public const string Prefix = "paxos-retry-";
 
-    // The documented prefix, for proxies and the web UI.
-    private const string Prefix = "paxos-retry-";
+    // The CLI of 0.5.0 appends 32 hexadecimal digits.
+    private const string CliPrefix = "paxos-";
 
     // An import into ZooKeeper's tree appends 26 hexadecimal digits.
     private const string ImportPrefix = "zookeeper-import-";
@@ -23,9 +23,7 @@ internal static class TransientKeys
     private static readonly SearchValues<char> UpperHex = SearchValues.Create("0123456789ABCDEF");
 
     public static bool Includes(string key) =>
-        key.StartsWith(Prefix, StringComparison.Ordinal) || IsOfCli(key) || Has(key, ImportPrefix, 26, UpperHex);
-
-    public static bool IsOfCli(string key) => Has(key, CliPrefix, 32, LowerHex);
+        key.StartsWith(Prefix, StringComparison.Ordinal) || Has(key, CliPrefix, 32, LowerHex) || Has(key, ImportPrefix, 26, UpperHex);
 
     /// <summary>Returns the key of a user's scope in a form that is transient if the original key is.</summary>
     public static string Mark(string scoped, string original) => Includes(original) ? ScopedMark + scoped : scoped;

@@ -62,10 +62,10 @@ internal readonly record struct EntryRules(ulong Number)
     public bool AppsNumberWrites => Number >= 11;
 
     /// <summary>A put can keep the deadline and the session of its register. Releases without these rules cannot decode it.</summary>
-    public bool PutsKeepLifetimes => Number >= LogRules.KeptLifetimes;
+    public bool PutsKeepLifetimes => Number >= 13;
 
     /// <summary>One command can renew several sessions. Releases without these rules cannot decode it.</summary>
-    public bool SessionsRenewTogether => Number >= LogRules.JointRenewals;
+    public bool SessionsRenewTogether => Number >= 13;
 
     /// <summary>An app's machine gets its earlier state back if one of its calls throws. The digest omits its notifications.</summary>
     public bool FailuresAreUndone => Number >= 13;

@@ -79,7 +79,7 @@ internal sealed class LedgerCalls(World world, Holders holders)
     }
 
     private static bool KeysOutliveResults(Client client) =>
-        client.Node?.Machines.All(machine => machine.Group.Board.Rules >= LogRules.LastingKeys) == true;
+        client.Node?.Machines.All(machine => machine.Group.Board.Rules >= LogRules.Oldest) == true;
 
     private static IStateMachineClient<int, long> LedgerOf(Client client) => client.Paxos.StateMachine<int, long>(Ledger.Name);
 

@@ -17,7 +17,7 @@ internal sealed class KeySetCaller(LogSimulation world)
             Begin();
             return;
         }
-        var hasRules13 = up.Exists(node => node.Replica?.Rules >= Protocol.Log.LogRules.KeptLifetimes);
+        var hasRules13 = up.Exists(node => node.Replica?.Rules >= Protocol.Log.LogRules.Oldest);
         var operation = world.KeySets.Begin(world.Random, world.Schedule.NowUs, hasRules13: hasRules13);
         up[world.Random.Next(up.Count)].Front!.Submit(operation.Command.Encode(), null, (outcome, result) =>
         {

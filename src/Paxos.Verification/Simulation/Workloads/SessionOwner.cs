@@ -21,7 +21,7 @@ internal sealed class SessionOwner(LogSimulation world)
     {
         if (world.IsCalm)
             return;
-        var up = world.Nodes.FindAll(node => node.Front is not null && !node.IsPaused && node.Replica?.Rules >= LogRules.JointRenewals);
+        var up = world.Nodes.FindAll(node => node.Front is not null && !node.IsPaused && node.Replica?.Rules >= LogRules.Oldest);
         if (up.Count == 0)
             Begin();
         else if (open.Count < Sessions)

@@ -101,7 +101,8 @@ public sealed class ClientWatchesSpec
 
         async Task<bool> IsOpenAsync(ulong id, ulong page)
         {
-            var calls = new Proto.Calls { Caller = 7, Lineage = FormationFormat.ToProto(cluster["a"].Logs.Membership.Lineage) };
+            var lineage = FormationFormat.ToProto(cluster["a"].Logs.Membership.Lineage);
+            var calls = new Proto.Calls { Caller = 7, Cluster = cluster["a"].Settings.Cluster, Lineage = lineage };
             calls.Items.Add(new Proto.Call { Watch = new() { Id = id, Page = page, Key = "k" } });
             receptionist.Tell(new Calls(calls), probe.Ref);
             return (await probe.ExpectMsgAsync<Replies>()).Content.Items[0].Events is not null;

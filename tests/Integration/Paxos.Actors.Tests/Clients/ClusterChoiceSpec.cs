@@ -9,7 +9,7 @@ public sealed class ClusterChoiceSpec
 {
     private static readonly byte[] Blue = "blue"u8.ToArray();
 
-    // p: production, r: its restore, s: staging, n: a restore of production under another name, o: release 0.2.0, -: a dead contact.
+    // p: production, r: its restore, s: staging, n: a restore of production under another name, o: an old release, -: a dead contact.
     // f: an unrelated cluster with production's name. A member with a capital letter knows no leader.
     private static readonly Dictionary<char, (string Name, Lineage Lineage)> Kinds = new()
     {
@@ -18,7 +18,7 @@ public sealed class ClusterChoiceSpec
         ['n'] = ("trial", new(1, 1000)),
         ['s'] = ("staging", new(2, 0)),
         ['f'] = ("paxos", new(4, 0)),
-        ['o'] = ("", new(1, 0)),
+        ['o'] = ("paxos", new(1, 0)),
     };
 
     [Fact]
@@ -236,6 +236,7 @@ public sealed class ClusterChoiceSpec
         {
             var member = new FakeMember(cluster, $"{kind}{index}") { Delay = TimeSpan.FromMilliseconds(10 * (index + 1)) };
             (member.Cluster, member.Lineage) = Kinds[kind];
+            member.Rules -= kind == 'o' ? 1UL : 0;
             member.Leader = char.IsLower(contacts[index]) ? member.Address : "";
             members.Add(member);
         }

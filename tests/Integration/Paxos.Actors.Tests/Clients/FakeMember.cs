@@ -56,6 +56,8 @@ internal sealed class FakeMember
     /// <summary>The name of its cluster. Empty: it sends none, like release 0.2.0.</summary>
     public string Cluster { get; set; } = "paxos";
 
+    public ulong Rules { get; set; } = Protocol.Log.LogRules.Oldest;
+
     public Protocol.Lineage Lineage { get; set; } = new(1, 0);
 
     public bool IsServing { get; set; } = true;
@@ -137,7 +139,7 @@ internal sealed class FakeMember
             {
                 (replies.Cluster, replies.Lineage) = (member.Cluster, FormationFormat.ToProto(member.Lineage));
                 replies.Standing = new() { Services = { calls.Services.ToDictionary(service => service, _ => member.Fitness) } };
-                replies.Standing.HearsQuorum = true;
+                (replies.Standing.HearsQuorum, replies.Standing.Rules) = (true, member.Rules);
             }
             if (calls.Items.Count == 0 && member.Delay > TimeSpan.Zero)
                 Context.System.Scheduler.ScheduleTellOnce(member.Delay, Sender, new Replies(replies), Self);

@@ -178,7 +178,7 @@ public sealed class IdleWatchesSpec
         async Task<Proto.Reply> AskAsync(ulong caller, Proto.Call call)
         {
             var lineage = FormationFormat.ToProto(cluster["a"].Logs.Membership.Lineage);
-            receptionist.Tell(new Calls(new() { Caller = caller, Lineage = lineage, Items = { call } }), probe.Ref);
+            receptionist.Tell(new Calls(new() { Caller = caller, Cluster = "paxos", Lineage = lineage, Items = { call } }), probe.Ref);
             return (await probe.ExpectMsgAsync<Replies>()).Content.Items[0];
         }
     });

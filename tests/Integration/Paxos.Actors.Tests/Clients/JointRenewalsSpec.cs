@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Reception;
 using Paxos.Actors.Registers;
@@ -24,21 +23,17 @@ public sealed class JointRenewalsSpec
 
     [Fact]
     [Trait("Protocol", "paxos")]
-    public Task A_client_renews_its_sessions_with_one_command() => Sessions_share_a_command_only_under_rules_13("app", Registers, 13);
+    public Task A_client_renews_its_sessions_with_one_command() => Sessions_share_a_command("app", Registers);
 
     [Theory]
     [Trait("Tier", "ci")]
     [Trait("Protocol", "paxos")]
-    [InlineData("app", Registers, 12)]
-    [InlineData("app", Machine, 12)]
-    [InlineData("app", Machine, 13)]
-    [InlineData("b", Registers, 12)]
-    [InlineData("b", Registers, 13)]
-    [InlineData("b", Machine, 12)]
-    [InlineData("b", Machine, 13)]
-    public Task Sessions_share_a_command_only_under_rules_13(string process, string group, int rules) => VirtualTime.RunAsync(async () =>
+    [InlineData("app", Machine)]
+    [InlineData("b", Registers)]
+    [InlineData("b", Machine)]
+    public Task Sessions_share_a_command(string process, string group) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"paxos.log.newest-rules = {rules}", setup: Setup);
+        await using var cluster = await Simulated.StartAsync(setup: Setup);
         IPaxos paxos = process == "app" ? cluster.StartApp(setup: PaxosSetup.Empty) : cluster[process];
         var ends = await Task.WhenAll(Enumerable.Range(0, Count).Select(async _ => group == Machine
             ? (await paxos.StateMachine<string, string>(Machine).OpenSessionAsync(Timeout)).Ended
@@ -47,7 +42,7 @@ public sealed class JointRenewalsSpec
 
         await VirtualTime.DelayAsync(Timeout + TimeSpan.FromSeconds(2));
 
-        Assert.Equal(rules == 13 ? Enumerable.Repeat(Count, 3) : Enumerable.Repeat(1, 3 * Count), renewals.Values);
+        Assert.Equal(Enumerable.Repeat(Count, 3), renewals.Values);
         Assert.DoesNotContain(ends, ended => ended.IsCancellationRequested);
     });
 
@@ -70,17 +65,6 @@ public sealed class JointRenewalsSpec
         await VirtualTime.DelayAsync(Timeout);
         var listed = await calls.ListSessionsAsync(after: 0, limit: 10, default);
         Assert.Equal(new[] { sessions[0].Id, sessions[2].Id }.Order(), listed.Select(each => each.Session.Id));
-    });
-
-    [Fact]
-    public Task A_member_with_rules_12_proposes_no_joint_renewal() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync("paxos.log.newest-rules = 12", nodes: 1, Setup);
-        var app = cluster.StartApp(setup: PaxosSetup.Empty);
-        var ids = ImmutableArray.Create(1UL, 2UL);
-        await Assert.ThrowsAsync<ArgumentException>(() => ((ReplicatedRegisters)app.Registers).RenewSessionsAsync(ids, default));
-        var machine = new RemoteMachine(app.Calls, Machine);
-        await Assert.ThrowsAsync<ArgumentException>(() => machine.SendAsync(new Command.KeepAllAlive(ids, 1), default));
     });
 
     [Fact]

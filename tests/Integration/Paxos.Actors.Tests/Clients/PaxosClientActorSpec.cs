@@ -216,20 +216,23 @@ public sealed class PaxosClientActorSpec
         Assert.True((await registers.WriteAsync("lamp", Blue)).Happened);
     });
 
-    [Fact]
-    public Task A_member_of_release_0_2_0_gets_no_call_and_the_caller_learns_why() => VirtualTime.RunAsync(async () =>
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData("paxos", 12)]
+    public Task A_member_that_is_too_old_gets_no_call_and_the_caller_learns_why(string name, ulong rules) =>
+        VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create();
-        var a = new FakeMember(cluster, "m1") { Cluster = "" };
+        var a = new FakeMember(cluster, "m1") { Cluster = name, Rules = rules };
 
         var refused = await Assert.ThrowsAsync<NotAppliedException>(() => Client(cluster, [a]).Registers.WriteAsync("lamp", Blue));
 
-        Assert.Contains("runs a release before 0.3.0, so it is ignored. Upgrade the members", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("has not reached log rules 13, so it is ignored. Upgrade the members", refused.Message, StringComparison.Ordinal);
         Assert.Empty(a.Got);
     });
 
     [Fact]
-    public Task A_write_that_a_member_with_older_rules_refuses_keeps_its_number_and_names_the_setting() => VirtualTime.RunAsync(async () =>
+    public Task A_write_that_a_member_with_older_rules_refuses_keeps_its_number() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create();
         var a = new FakeMember(cluster, "m1");
@@ -240,7 +243,7 @@ public sealed class PaxosClientActorSpec
 
         var refused = await Assert.ThrowsAsync<NotAppliedException>(() => registers.WriteAsync("lamp", Blue));
 
-        Assert.Contains("remove paxos.log.newest-rules", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("The rules are old.", refused.Message, StringComparison.Ordinal);
         var later = registers.WriteAsync("lamp", Blue);
         await VirtualTime.DelayAsync(Moment);
         a.Answer = Succeed;

@@ -39,18 +39,4 @@ public sealed class PermissionChangeSpec
 
         Assert.Equal((isKept, isKept), (await registers.ReadAsync(key) is not null, await registers.ReadAsync("a/own") is not null));
     });
-
-    [Fact]
-    public Task A_folder_needs_log_rules_13() => VirtualTime.RunAsync(async () =>
-    {
-        var users = new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock);
-        await using var cluster = await SimulatedCluster.StartAsync(
-            nodes: 1, "paxos.log.newest-rules = 12", PaxosSetup.Empty.WithUsers(users));
-        Task<bool> AddAsync(string permission) => users.ChangeAsync(new UserChange("ann", null, Ann with { Read = [permission] }), default);
-
-        var refusal = await Assert.ThrowsAsync<ArgumentException>(() => AddAsync("shop"));
-
-        Assert.Contains("write 'shop/' for the keys in that folder", refusal.Message, StringComparison.Ordinal);
-        Assert.True(await AddAsync("shop*"));
-    });
 }

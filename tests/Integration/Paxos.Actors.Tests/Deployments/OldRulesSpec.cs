@@ -1,3 +1,4 @@
+using Paxos.Actors.Exceptions;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 
@@ -6,10 +7,10 @@ namespace Paxos.Actors.Tests.Deployments;
 /// <summary>A log with entries under old rules gets today's rules before any command. A node that lacks them is ignored.</summary>
 public sealed class OldRulesSpec
 {
-    // Under these rules, a replica skips the numbered writes of clients.
-    private const ulong OldRules = 9;
+    // Under these rules, a replica rejects a put that keeps the lifetime of its key.
+    private const ulong OldRules = 12;
 
-    private const string Refusal = "Node c supports only log rules 9, and this node needs 13";
+    private const string Refusal = "Node c supports only log rules 12, and this node needs 13";
 
     private static readonly byte[] Blue = "blue"u8.ToArray();
 
@@ -28,10 +29,43 @@ public sealed class OldRulesSpec
         Assert.True((await cluster.StartApp().Registers.WriteAsync("new", Blue)).Created);
 
         Assert.Equal(LogRules.Oldest, cluster["a"].Logs.Membership.Board.Rules);
-        Assert.Contains("remove it, and restart the node", Assert.Single(cluster.Lines("a", Refusal)), StringComparison.Ordinal);
+        Assert.Contains("Start that node with 0.5.0", Assert.Single(cluster.Lines("a", Refusal)), StringComparison.Ordinal);
         await cluster.DeployAsync("c", PaxosSetup.Empty);
         await cluster.ReadyAsync();
         Assert.Equal(["new", "old"], (await cluster["c"].Registers.RangeAsync("")).Items.Select(item => item.Key));
+    });
+
+    [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task A_node_sends_no_command_while_an_older_leader_keeps_old_rules(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        // The leader of the previous release does not raise the rules while e is down.
+        var previous = PaxosSetup.Empty.WithOldestRules(OldRules);
+        await using var cluster = Simulated.Create(protocol, nodes: 5);
+        await cluster.FormWithRulesAsync(OldRules);
+        var version = (await cluster["a"].Registers.WriteAsync("lamp", Blue)).Version;
+        await cluster.CrashAsync("e");
+        foreach (var name in cluster.Up.ToList())
+            await cluster.DeployAsync(name, previous);
+        await cluster.ReadyAsync(except: "e");
+        var upgraded = await cluster.LeaderAsync(except: "e") == "a" ? "b" : "a";
+        await cluster.DeployAsync(upgraded, PaxosSetup.Empty);
+        var node = cluster[upgraded];
+        await cluster.UntilAsync(() => node.Logs.Membership.Board.Rules == OldRules, "the node has replayed its log");
+        var app = cluster.StartApp();
+
+        foreach (var paxos in (IPaxos[])[node, app])
+        {
+            var refused = await Assert.ThrowsAsync<NotAppliedException>(() => paxos.Register<string>("lamp").TryReplaceAsync(version, "x"));
+            Assert.Contains("has log rules 12, and this node sends no command before rules 13", refused.Message, StringComparison.Ordinal);
+        }
+
+        Assert.False(node.Status.IsReady);
+        Assert.Equal(version, (await node.Registers.ReadAsync("lamp"))!.Version);
+        var waiting = node.Register<string>("lamp").TryReplaceAsync(version, "red");
+        await cluster.DeployAsync("e", previous);
+        Assert.NotNull(await waiting);
+        await cluster.ReadyAsync();
     });
 
     [Fact]
@@ -44,7 +78,7 @@ public sealed class OldRulesSpec
 
         await cluster.CrashAsync("b");
 
-        await Assert.ThrowsAnyAsync<Exceptions.PaxosException>(() => cluster["a"].Registers.WriteAsync("lamp", Blue));
+        await Assert.ThrowsAnyAsync<PaxosException>(() => cluster["a"].Registers.WriteAsync("lamp", Blue));
         await cluster.DeployAsync("c", PaxosSetup.Empty);
         await Eventually.SucceedsAsync(() => cluster["a"].Registers.WriteAsync("lamp", Blue));
     });

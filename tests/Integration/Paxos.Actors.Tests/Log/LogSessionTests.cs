@@ -136,8 +136,6 @@ public sealed class LogSessionTests
 
         public SessionKeeper Keeper => field ??= new SessionKeeper(this);
 
-        public bool CanRenewTogether => true;
-
         /// <summary>Waits for the next command of this type. Earlier signs of life get no answer.</summary>
         public async Task<Sent> NextAsync<TCommand>()
             where TCommand : Command

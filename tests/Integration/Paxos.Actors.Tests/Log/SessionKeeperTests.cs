@@ -14,13 +14,11 @@ public sealed class SessionKeeperTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     [Theory]
-    [InlineData(true, 1, "5:1 10:1")]
-    [InlineData(true, 3, "5:3 10:3")]
-    [InlineData(true, 2001, "5:1000 5:1000 5:1 10:1000 10:1000 10:1")]
-    [InlineData(false, 3, "5:1 5:1 5:1 10:1 10:1 10:1")]
-    public Task Sessions_share_commands_if_the_log_takes_them(bool isJoint, int count, string renewals) => RunAsync(async log =>
+    [InlineData(1, "5:1 10:1")]
+    [InlineData(3, "5:3 10:3")]
+    [InlineData(2001, "5:1000 5:1000 5:1 10:1000 10:1000 10:1")]
+    public Task Sessions_share_commands(int count, string renewals) => RunAsync(async log =>
     {
-        log.CanRenewTogether = isJoint;
         var sessions = await log.OpenAsync(count);
         await SleepAsync(14);
         Assert.Equal(renewals, log.Renewals);
@@ -80,16 +78,6 @@ public sealed class SessionKeeperTests
     });
 
     [Fact]
-    public Task Sessions_are_renewed_one_by_one_if_the_member_refuses_their_command() => RunAsync(async log =>
-    {
-        log.Answer = named => named.Count > 1 ? throw new ArgumentException("no such command") : Task.FromResult(default(RenewalResult));
-        var sessions = await log.OpenAsync(2);
-        await SleepAsync(14);
-        Assert.Equal("5:2 5:1 5:1 10:2 10:1 10:1", log.Renewals);
-        Assert.DoesNotContain(sessions, session => session.Ended.IsCancellationRequested);
-    });
-
-    [Fact]
     public Task A_short_session_is_renewed_in_time_beside_a_long_one_and_after_the_last_has_closed() => RunAsync(async log =>
     {
         await (await log.OpenAsync(1))[0].CloseAsync();
@@ -119,8 +107,6 @@ public sealed class SessionKeeperTests
             new(Eventually.Bound, MaxInFlight: 3, VirtualTime.Clock, new Platform { Time = VirtualTime.Clock }, stopped);
 
         public SessionKeeper Keeper => field ??= new SessionKeeper(this);
-
-        public bool CanRenewTogether { get; set; } = true;
 
         public Func<EquatableArray<ulong>, Task<RenewalResult>> Answer { get; set; } = _ => Task.FromResult(default(RenewalResult));
 

@@ -62,14 +62,11 @@ public sealed class DurableHistorySpec
     });
 
     [Theory]
-    [InlineData("paxos", "paxos.log.newest-rules = 12", "")]
-    [InlineData("raft", "paxos.log.newest-rules = 12", "")]
-    [InlineData("paxos", "", "paxos.log.watch-history-events = 3")]
-    [InlineData("raft", "", "paxos.log.watch-history-bytes = 100")]
-    public Task A_restart_with_older_rules_or_lower_limits_gives_a_reset(string protocol, string ofAll, string ofRestart) =>
-        VirtualTime.RunAsync(async () =>
+    [InlineData("paxos", "paxos.log.watch-history-events = 3")]
+    [InlineData("raft", "paxos.log.watch-history-bytes = 100")]
+    public Task A_restart_with_lower_limits_gives_a_reset(string protocol, string ofRestart) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"paxos.protocol = {protocol}\n{Compacts}\n{ofAll}");
+        await using var cluster = await Simulated.StartAsync($"paxos.protocol = {protocol}\n{Compacts}");
         var stored = await BeginAsync(cluster);
         await WriteAsync(cluster, stored);
 

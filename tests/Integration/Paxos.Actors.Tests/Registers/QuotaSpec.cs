@@ -31,18 +31,6 @@ public sealed class QuotaSpec
         await Eventually.SucceedsAsync(() => registers.WriteAsync("again", new byte[10_000]));
     });
 
-    [Fact]
-    public Task A_key_that_log_rules_12_forget_early_is_reported() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = Simulated.Create("paxos.log { idempotency-max-bytes = 1000, newest-rules = 12 }", nodes: 1);
-        await cluster.Start("a").ReadyAsync();
-        var written = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => cluster["a"].Registers.WriteAsync($"{i}", new byte[1], idempotencyKey: $"{i}")));
-        Assert.All(written, each => Assert.True(each.Created));
-        await Eventually.HoldsAsync(
-            () => cluster.LogOf("a").Any(line => $"{line.Message}".Contains("idempotency-max-bytes", StringComparison.Ordinal)),
-            () => "there is no warning");
-    });
-
     private static Task FillAsync(Func<Task> grow) => Eventually.HoldsAsync(
         async () => await Record.ExceptionAsync(grow) is NotAppliedException { Reason: NotAppliedReason.QuotaExceeded }, () => "nothing is refused");
 

@@ -9,15 +9,11 @@ namespace Paxos.Actors.Tests;
 
 public sealed class UpdateLifetimeSpec
 {
-    private const string OldRules = "paxos.log.newest-rules = 12";
-
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
     [Theory]
     [InlineData("a", "")]
     [InlineData("app", "paxos.registers.groups = 2")]
-    [InlineData("a", OldRules)]
-    [InlineData("app", OldRules)]
     public Task Only_a_plain_write_replaces_the_deadline_and_the_session(string caller, string settings) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, settings);
@@ -46,18 +42,12 @@ public sealed class UpdateLifetimeSpec
             var item = (await store.ReadAsync("key"))!;
             Assert.Equal(((byte)'2', seconds, owner), (item.Value.Span[0], (int?)SecondsOf(item), item.Session));
         }
-        Assert.Equal(settings != OldRules, ((ReplicatedRegisters)store).Calls.CanKeepLifetimes);
     });
 
-    [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public Task A_retry_gets_the_first_result(bool hasOldRules, bool isUpgraded) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task A_retry_gets_the_first_result() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = SimulatedCluster.Create(nodes: 1);
-        cluster.Start("a", hasOldRules ? OldRules : "");
-        await cluster.ReadyAsync();
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
         var session = await ((ReplicatedRegisters)cluster["a"].Registers).CreateSessionAsync(timeoutMs: 3_600_000, default);
         var calls = new List<(CompareAndSet<int> Call, GatewayReply Reply)>();
         RegisterOptions[] lifetimes = [default, new() { Ttl = 10 * Minute }, new() { Session = session }];
@@ -71,11 +61,6 @@ public sealed class UpdateLifetimeSpec
             }
         }
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
-        if (isUpgraded)
-        {
-            await cluster.RestartAsync("a", more: "paxos.log.newest-rules = 13");
-            await cluster.UntilAsync(() => ((ReplicatedRegisters)cluster["a"].Registers).Calls.CanKeepLifetimes, "log rules 13");
-        }
 
         Assert.Equal(3, calls.Count(first => first.Reply is PutSuccess));
         foreach (var (call, reply) in calls)
@@ -83,18 +68,15 @@ public sealed class UpdateLifetimeSpec
         await Assert.ThrowsAsync<KeyConflictException>(() => (calls[1].Call with { Value = 3 }).RunAsync(cluster["a"], default));
     });
 
-    [Theory]
-    [InlineData("")]
-    [InlineData(OldRules)]
-    public Task An_update_never_detaches_the_key_of_another_user(string settings) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task An_update_never_detaches_the_key_of_another_user() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, settings);
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
         var session = await As("ann").CreateSessionAsync(timeoutMs: 3_600_000, default);
         var first = await As("ann").Register<int>("a/key").PutAsync(1, new() { Session = session });
 
-        var failure = await Record.ExceptionAsync(() => As("bob").Register<int>("a/key").TryReplaceAsync(first!.Version, 2));
+        Assert.NotNull(await As("bob").Register<int>("a/key").TryReplaceAsync(first!.Version, 2));
 
-        Assert.Equal(settings == OldRules ? NotAppliedReason.Forbidden : null, ((NotAppliedException?)failure)?.Reason);
         Assert.Equal(session, (await As("ann").ReadAsync("a/key"))!.Session);
         Assert.Equal(1, await As("ann").CloseSessionAsync(session, idempotencyKey: null, default));
 
@@ -103,12 +85,10 @@ public sealed class UpdateLifetimeSpec
             command => RegisterAccess.Authorize(new User { Name = name, Write = ["a/"] }, command));
     });
 
-    [Theory]
-    [InlineData("")]
-    [InlineData(OldRules)]
-    public Task A_key_that_ends_between_the_read_and_the_write_fails_the_condition(string settings) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task A_key_that_ends_between_the_read_and_the_write_fails_the_condition() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, settings);
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
         var store = (ReplicatedRegisters)cluster["a"].Registers;
         var session = await store.CreateSessionAsync(timeoutMs: 3_600_000, default);
         var first = await store.Register<int>("key").PutAsync(1, new() { Session = session });

@@ -58,15 +58,6 @@ public sealed class LinkedDirectorySpec : IDisposable
     });
 
     [UnixFact]
-    public Task A_copy_is_refused_while_a_version_that_names_no_owner_writes_the_segments() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await StartAsync(DataDirectory.Segments);
-        File.Delete(Directory.GetFiles(Path.Combine(cluster.DirectoryOf("a"), DataDirectory.Segments), "*.owner").Single());
-        Run("cp", "-a", cluster.DirectoryOf("a"), Copy);
-        Assert.Contains("in use by another process", Refusal(() => Open(Copy)));
-    });
-
-    [UnixFact]
     public Task A_move_to_SQLite_gives_a_copy_logs_of_its_own() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync(DataDirectory.Segments);

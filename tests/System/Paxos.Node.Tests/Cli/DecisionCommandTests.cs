@@ -89,7 +89,7 @@ public sealed class DecisionCommandTests(RealNode node) : IClassFixture<RealNode
     {
         var users = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
         var (log, token) = (new StandInUserLog(users.NewMachine()), Token.Create("ann"));
-        users.Open(log, StandInUserLog.Rules);
+        users.Open(log);
         var ann = new User { Name = "ann", Write = [""], Admin = isAdmin ? ["mine/"] : [], TokenHash = Token.Hash(token) };
         await log.ApplyAsync(new UserChange(ann.Name, null, ann));
         await using var guarded = await HttpServer.StartAsync(Setup with { Users = users });
@@ -107,7 +107,7 @@ public sealed class DecisionCommandTests(RealNode node) : IClassFixture<RealNode
     {
         var users = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
         var (log, token, isCopying) = (new StandInUserLog(users.NewMachine()), Token.Create("ann"), false);
-        users.Open(log, StandInUserLog.Rules);
+        users.Open(log);
         var ann = new User { Name = "ann", Admin = [""], TokenHash = Token.Hash(token) };
         await log.ApplyAsync(new UserChange(ann.Name, null, ann));
         await using var guarded = await HttpServer.StartAsync(Setup with { Users = users, Backup = CopyAsync, LastCopy = CopyAsync });

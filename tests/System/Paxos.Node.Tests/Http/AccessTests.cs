@@ -94,7 +94,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
         File.Move(PathOf("admin"), PathOf("node-admin"));
         Assert.Equal(0, (await CommandLineRun.Of("certificates", directory.Path, "admin")).ExitCode);
         log = new StandInUserLog(directoryOfUsers.NewMachine());
-        directoryOfUsers.Open(log, StandInUserLog.Rules);
+        directoryOfUsers.Open(log);
         foreach (var user in Users)
             await AddAsync(user);
         server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions(), registers, mistakes.Add)

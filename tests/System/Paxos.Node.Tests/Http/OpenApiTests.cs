@@ -36,7 +36,7 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
     {
         var users = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
         var log = new StandInUserLog(users.NewMachine());
-        users.Open(log, StandInUserLog.Rules);
+        users.Open(log);
         var token = Token.Create("root");
         await log.ApplyAsync(new UserChange("root", null, new User { Name = "root", Admin = [""], TokenHash = Token.Hash(token) }));
         await log.ApplyAsync(new UserChange("shop", null, new User { Name = "shop", Read = ["r/"], Write = ["w/"], TokenHash = Token.Hash("shop.secret") }));

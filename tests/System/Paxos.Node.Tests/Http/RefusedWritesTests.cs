@@ -62,7 +62,7 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
     public async Task InitializeAsync()
     {
         var log = new StandInUserLog(users.NewMachine());
-        users.Open(log, StandInUserLog.Rules);
+        users.Open(log);
         token = Token.Create("root");
         await log.ApplyAsync(new UserChange("root", null, new User { Name = "root", Admin = [""], TokenHash = Token.Hash(token) }));
         await log.ApplyAsync(new UserChange("ann", null, new User { Name = "ann", Read = ["a/"] }));

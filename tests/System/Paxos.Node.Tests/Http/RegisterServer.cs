@@ -13,8 +13,6 @@ public abstract class RegisterServer : IAsyncLifetime, IDisposable
 
     private protected StandInDecisions Decisions { get; } = new();
 
-    private protected ulong LogRules { get; set; } = 13;
-
     private protected SetTime Time { get; } = new();
 
     private protected HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(20) };
@@ -22,7 +20,7 @@ public abstract class RegisterServer : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         Server = await HttpServer.StartAsync(
-            new(new HostPort("127.0.0.1", 0), Decisions, Registers, mistakes.Add) { Time = Time, LogRules = () => LogRules });
+            new(new HostPort("127.0.0.1", 0), Decisions, Registers, mistakes.Add) { Time = Time });
         Http.BaseAddress = new Uri(Server.Url);
     }
 

@@ -8,12 +8,9 @@ public sealed class RegisterWatchHttpTests : RegisterServer
 {
     private const string Source = "-00000000000000ab";
 
-    [Theory]
-    [InlineData(13, Source, "|id: 4" + Source)]
-    [InlineData(12, "", "")]
-    public async Task A_watch_begins_with_what_is_there_and_goes_on(ulong rules, string idEnd, string progressEnd)
+    [Fact]
+    public async Task A_watch_begins_with_what_is_there_and_goes_on()
     {
-        LogRules = rules;
         await WriteAsync("color", "blue");
         using var stream = await WatchAsync("/v1/registers/color?watch=true");
 
@@ -25,9 +22,9 @@ public sealed class RegisterWatchHttpTests : RegisterServer
 
         Assert.Equal(Frame(3, "put", "\"cmVk\""), await stream.EventAsync());
         Assert.Equal(Frame(4, "delete", "null"), await stream.EventAsync());
-        Assert.Equal($": applied 4{progressEnd}", await stream.EventAsync());
+        Assert.Equal($": applied 4|id: 4{Source}", await stream.EventAsync());
 
-        string Frame(int at, string name, string value) => $"id: {at}{idEnd}|event: {name}|data: "
+        static string Frame(int at, string name, string value) => $"id: {at}{Source}|event: {name}|data: "
             + $$"""{"key":"color","version":{{at}},"value":{{value}},"revision":{{at}},"position":"{{at}}{{Source}}"}""";
     }
 

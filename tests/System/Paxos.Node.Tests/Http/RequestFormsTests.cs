@@ -283,7 +283,7 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
         {
             var users = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
             var log = new StandInUserLog(users.NewMachine());
-            users.Open(log, StandInUserLog.Rules);
+            users.Open(log);
             var token = Token.Create("root");
             await log.ApplyAsync(new UserChange("root", null, new User { Name = "root", Admin = [""], TokenHash = Token.Hash(token) }));
             var registers = new StandInRegisters();

@@ -77,7 +77,7 @@ public sealed class RequestMemoryTests
         var context = new DefaultHttpContext();
         context.Response.Body = body;
         var value = RandomBytes(100_000);
-        var writer = new RegisterEventWriter(context.Response, isPrefix: false, () => true, clientHasId: false);
+        var writer = new RegisterEventWriter(context.Response, isPrefix: false);
         await writer.WriteAsync(new RegisterEvent(RegisterEventKind.Put, 7, "lamp", value, 7) { Position = 7 }, CancellationToken.None);
         Assert.Equal(RegisterEventWriter.PieceBytes / 3 * 4, body.LargestWrite);
         Assert.Equal(

@@ -17,12 +17,9 @@ public sealed class ResumedWatchTests : RegisterServer
     /// <param name="IsRemembered">False: the node has forgotten the changes, and sends a reset.</param>
     private readonly record struct Stream(int Events, bool IsRemembered);
 
-    [Theory]
-    [InlineData(12)]
-    [InlineData(13)]
-    public async Task A_watch_of_a_prefix_that_is_cut_off_after_any_event_loses_no_key_and_keeps_none_that_is_gone(ulong rules)
+    [Fact]
+    public async Task A_watch_of_a_prefix_that_is_cut_off_after_any_event_loses_no_key_and_keeps_none_that_is_gone()
     {
-        LogRules = rules;
         // Three keys exist at first, two are put later, and there is one more event.
         var cuts = Enumerable.Range(0, 7).SelectMany(events => new[] { new Stream(events, true), new Stream(events, false) }).ToList();
         foreach (var first in cuts)
@@ -36,14 +33,11 @@ public sealed class ResumedWatchTests : RegisterServer
     }
 
     [Theory]
-    [InlineData(1, 12)]
-    [InlineData(2, 12)]
-    [InlineData(3, 12)]
-    [InlineData(1, 13)]
-    [InlineData(3, 13)]
-    public async Task A_watch_that_fell_behind_and_is_cut_off_in_the_reset_loses_no_key(int events, ulong rules)
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_watch_that_fell_behind_and_is_cut_off_in_the_reset_loses_no_key(int events)
     {
-        LogRules = rules;
         var keys = new WatchedKeys();
         using var source = new EventSource(Http, "/v1/registers?prefix=a%2F&watch=true");
         foreach (var key in (string[])["a/1", "a/2", "a/3"])

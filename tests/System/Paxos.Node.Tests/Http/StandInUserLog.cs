@@ -9,8 +9,6 @@ namespace Paxos.Node.Tests.Http;
 /// <param name="catchUp">Called before each query.</param>
 internal sealed class StandInUserLog(StateMachine<UserChange, bool> machine, Action? catchUp = null) : IReplicatedMachine<UserChange, bool>
 {
-    public static Func<ulong> Rules => () => LogRules.Newest;
-
     public string Name => "users";
 
     /// <summary>A concurrent change, which the log applies just before each command.</summary>

@@ -5,15 +5,23 @@ namespace Paxos.Node.Tests.Http;
 
 public sealed class TransactionFormsTests
 {
-    private const string OfBench = "{'if':[{'key':'bench/1','exists':true},{'key':'bench/2','exists':true}],"
-        + "'then':[{'op':'put','key':'bench/1','value':'open'},{'op':'put','key':'bench/2','value':'open'}]}";
+    [Fact]
+    public void Bytes_come_from_the_field_base64() => Assert.Equal(
+        Convert.FromBase64String("open"),
+        ((RegisterCommand.Put)Parse("{'then':[{'op':'put','key':'k','base64':'open'}]}").Then[0]).Value.Bytes.ToArray());
 
     [Theory]
-    [InlineData("{'then':[{'op':'put','key':'k','base64':'open'}]}", false)]
-    [InlineData("{'if':[],'then':[{'op':'put','key':'k','value':'open','fence':3}],'else':[{'op':'get','key':'k'}]}", true)]
-    [InlineData(OfBench, false)]
-    public void Bytes_come_from_the_field_base64_or_from_the_CLI_of_the_last_release(string json, bool isFromCli) =>
-        Assert.Equal(Convert.FromBase64String("open"), ((RegisterCommand.Put)Parse(json, isFromCli).Then[0]).Value.Bytes.ToArray());
+    [InlineData("bench/")]
+    [InlineData("shop/")]
+    public void The_field_value_is_refused_whatever_the_keys_are(string prefix)
+    {
+        var json = "{'if':[{'key':'@1','exists':true},{'key':'@2','exists':true}],"
+            + "'then':[{'op':'put','key':'@1','value':'test'},{'op':'put','key':'@2','value':'test'}]}";
+
+        var refusal = Assert.Throws<ArgumentException>(() => Parse(json.Replace("@", prefix, StringComparison.Ordinal)));
+
+        Assert.Contains("then[0].value: Use the field text", refusal.Message);
+    }
 
     [Theory]
     [InlineData("{'then':[@]}", "{},", 690_000, "more than 10000")]
@@ -83,14 +91,13 @@ public sealed class TransactionFormsTests
     [InlineData("{'then':[{'op':'put','key':'k','text':{}}]}", "$.then[0].text")]
     [InlineData("{'then':{'op':'put','key':'k','text':'v','fencing_token':3}}", "$.then[0].fencing_token")]
     [InlineData("{'if':[{'key':'k','exists':''}]}", "$.if[0].exists")]
-    [InlineData("{'if':[{'key':'k','value':'YWJj'}]}", "if[0]: Use the field text")]
-    [InlineData("{'then':[{'op':'put','key':'k','value':'open'}]}", "then[0]: Use the field text")]
+    [InlineData("{'if':[{'key':'k','value':'YWJj'}]}", "if[0].value: Use the field text")]
+    [InlineData("{'then':[{'op':'put','key':'k','value':'open'}]}", "then[0].value: Use the field text")]
     [InlineData("{'then':{'op':'get' 'key':'a'}}", "Expected either ','")]
     public void Any_other_form_is_refused_with_its_field(string json, string says) =>
         Assert.Contains(says, Assert.Throws<ArgumentException>(() => Parse(json)).Message);
 
     private static byte[] BodyOf(string json) => Encoding.UTF8.GetBytes(json.Replace('\'', '"'));
 
-    private static RegisterCommand.Transaction Parse(string json, bool isFromCli = false) =>
-        TransactionDocument.Parse(BodyOf(json), isFromCli).ToCommand();
+    private static RegisterCommand.Transaction Parse(string json) => TransactionDocument.Parse(BodyOf(json)).ToCommand();
 }

@@ -11,14 +11,12 @@ public sealed class WatchPositionHttpTests
 {
     private const string Target = "/v1/registers?prefix=&watch=true";
 
-    [Theory]
-    [InlineData(13, "put b, put c, put d")]
-    [InlineData(12, "put a, put b, put c, put d")]
-    public async Task An_EventSource_resumes_inside_a_transaction_if_no_member_may_refuse_a_position(ulong rules, string expected)
+    [Fact]
+    public async Task An_EventSource_resumes_inside_a_transaction()
     {
         await using var cluster = await PaxosCluster.StartAsync(nodes: 1);
         var registers = cluster["a"].Registers;
-        await using var server = await ServeAsync(registers, rules);
+        await using var server = await ServeAsync(registers);
         using var http = new HttpClient { BaseAddress = new Uri(server.Url) };
         using var source = new EventSource(http, Target);
         await source.OpenAsync();
@@ -26,11 +24,10 @@ public sealed class WatchPositionHttpTests
         await registers.TransactAsync(new() { Then = [.. "abc".Select(key => RegisterStep.Put($"{key}", "x"u8.ToArray()))] });
         await registers.WriteAsync("d", "x"u8.ToArray());
         Assert.Equal("put a", await ReadAsync(source, 1));
-        Assert.Equal(rules == 12, ulong.TryParse(source.LastEventId, out _));
 
         await source.OpenAsync();
 
-        Assert.Equal(expected, await ReadAsync(source, expected.Split(',').Length));
+        Assert.Equal("put b, put c, put d", await ReadAsync(source, 3));
     }
 
     [Fact]
@@ -44,7 +41,7 @@ public sealed class WatchPositionHttpTests
         var (id, seen) = ("", new List<string>());
         foreach (var cluster in (PaxosCluster[])[first, second])
         {
-            await using var server = await ServeAsync(cluster["a"].Registers, rules: 13);
+            await using var server = await ServeAsync(cluster["a"].Registers);
             using var http = new HttpClient { BaseAddress = new Uri(server.Url) };
             using var source = new EventSource(http, Target) { LastEventId = id };
             await source.OpenAsync();
@@ -56,8 +53,8 @@ public sealed class WatchPositionHttpTests
         Assert.Equal(["reset a", "reset b"], seen);
     }
 
-    private static Task<HttpServer> ServeAsync(IRegisterStore registers, ulong rules) => HttpServer.StartAsync(
-        new(new HostPort("127.0.0.1", 0), new StandInDecisions { HasLeader = true }, registers, _ => { }) { LogRules = () => rules });
+    private static Task<HttpServer> ServeAsync(IRegisterStore registers) => HttpServer.StartAsync(
+        new(new HostPort("127.0.0.1", 0), new StandInDecisions { HasLeader = true }, registers, _ => { }));
 
     private static async Task<string> ReadAsync(EventSource source, int count)
     {

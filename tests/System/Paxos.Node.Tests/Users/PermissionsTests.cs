@@ -167,7 +167,7 @@ public sealed class PermissionsTests : IAsyncLifetime, IDisposable
         var racing = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
         var next = Ann with { TokenHash = Token.Hash("ann.next") };
         var log = new StandInUserLog(racing.NewMachine());
-        racing.Open(log, StandInUserLog.Rules);
+        racing.Open(log);
         foreach (var user in Known)
             await log.ApplyAsync(new UserChange(user.Name, null, user));
         log.Overtaking = new UserChange("ann", Ann, next);

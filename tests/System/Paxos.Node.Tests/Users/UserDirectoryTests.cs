@@ -79,7 +79,7 @@ public sealed class UserDirectoryTests
             if (isCutOff)
                 throw new NotAppliedException(NotAppliedReason.NoQuorum, "This node is cut off.");
         });
-        directory.Open(log, StandInUserLog.Rules);
+        directory.Open(log);
         return (directory, log);
     }
 }

@@ -44,12 +44,12 @@ public sealed class UserMachineTests
     public async Task A_removed_user_does_not_come_back_while_the_node_reads_its_log_again()
     {
         var directory = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
-        directory.Open(new StandInUserLog(directory.NewMachine()), StandInUserLog.Rules);
+        directory.Open(new StandInUserLog(directory.NewMachine()));
         await directory.ReadAsync(default);
 
         var again = directory.NewMachine();
         directory.Open(
-            new StandInUserLog(again, catchUp: () => again.Apply(new UserChange("ann", Ann, null), default)), StandInUserLog.Rules);
+            new StandInUserLog(again, catchUp: () => again.Apply(new UserChange("ann", Ann, null), default)));
         again.Apply(new UserChange("ann", null, Ann), default);
         Assert.Null(await directory.FindAsync("ann", _ => true, mayBeRemoved: true, default));
     }

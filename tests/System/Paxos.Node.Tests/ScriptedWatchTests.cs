@@ -8,54 +8,29 @@ using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests;
 
-/// <summary>The CLI's watch meets nodes that answer from a script. The ones of 0.4.0 refuse any id but a number.</summary>
-public sealed class WatchAcrossReleasesTests
+/// <summary>The CLI's watch meets nodes that answer from a script.</summary>
+public sealed class ScriptedWatchTests
 {
     private const string Source = "00000000000000ab";
-    private const string Refusal = "400";
-    private const string More = ", \"revision\": 5, \"more\": true";
+    private const string InReset = $"5-reset-{Source}";
 
     private static readonly string Filter = $"{WatchSource.FilterOf("", isPrefix: true):x8}";
     private static readonly string Inside = $"4-1-{Filter}-{Source}";
-    private static readonly string Transaction = Old("put", "a", More) + Old("put", "b", More) + Old("put", "c", id: 5);
 
     /// <summary>The start, each expected id with its answer, and the printed keys with their positions.</summary>
     public static TheoryData<string?, string[], string[]> Scripts => new()
     {
-        // From this release to 0.4.0 inside a transaction, and back.
-        {
-            "4",
-            ["4", New("put", "a", 5, Inside), Inside, Refusal, "4", Transaction, $"5-{Source}", New("put", "d", 6, $"6-{Source}")],
-            [$"a {Inside}", $"b 4-2-{Filter}-{Source}", $"c 5-{Source}", $"d 6-{Source}"]
-        },
-        // Between two nodes of 0.4.0 inside a transaction.
-        {
-            "4",
-            ["4", Old("put", "a", More), $"4-1-{Filter}-{0:x16}", Refusal, "4", Transaction],
-            [$"a 4-1-{Filter}-{0:x16}", $"b 4-2-{Filter}-{0:x16}", "c 5"]
-        },
-        // Behind a load balancer, a node of this release gets the number.
-        {
-            "4",
-            ["4", New("put", "a", 5, Inside), Inside, Refusal, "4", New("put", "a", 5, Inside) + New("put", "b", 5, $"5-{Source}")],
-            [$"a {Inside}", $"b 5-{Source}"]
-        },
-        // To 0.4.0 inside a reset.
-        {
-            null,
-            ["", New("reset", "a", 5, $"5-reset-{Source}"), $"5-reset-{Source}", Refusal, "", Old("reset", "a", id: 6)],
-            [$"a 5-reset-{Source}", $"a 6-{Source}"]
-        },
-        // A stored position may be from another cluster, and 0.4.0 cannot tell.
-        { Inside, [Inside, Refusal, Inside, Refusal, "", Old("reset", "a", id: 9)], ["a 9"] },
-        { Inside, [Inside, Refusal, Inside, New("put", "b", 5, $"5-{Source}")], [$"b 5-{Source}"] },
+        // The stream ends inside a transaction.
+        { "4", ["4", Event("put", "a", 5, Inside), Inside, Event("put", "b", 5, At(5))], [$"a {Inside}", $"b {At(5)}"] },
+        // The stream ends inside a reset.
+        { null, ["", Event("reset", "a", 5, InReset), InReset, Event("reset", "a", 6, At(6))], [$"a {InReset}", $"a {At(6)}"] },
         // Progress moves the position.
-        { "4", ["4", ": applied 8\n\n", "8", Old("put", "a", id: 9)], ["a 9"] },
+        { At(4), [At(4), ": applied 8\n\n", At(8), Event("put", "a", 9, At(9))], [$"a {At(9)}"] },
     };
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public async Task A_watch_has_each_event_once_whichever_release_serves_it(string? from, string[] script, string[] expected)
+    public async Task A_watch_has_each_event_once_wherever_a_stream_ends(string? from, string[] script, string[] expected)
     {
         var (told, warnings) = await WatchAsync(from, script);
 
@@ -70,21 +45,31 @@ public sealed class WatchAcrossReleasesTests
     [InlineData(": applied 5\n\n: no leader\n\n")]
     public async Task A_watch_outlasts_refusals_and_warns_of_them_once(string refusal)
     {
-        string[] script = ["4", Old("put", "a", id: 5), "5", refusal, "5", refusal, "5", Old("put", "b", id: 6)];
+        string[] script = ["4", Event("put", "a", 5, At(5)), At(5), refusal, At(5), refusal, At(5), Event("put", "b", 6, At(6))];
 
         var (told, warnings) = await WatchAsync("4", script);
 
-        Assert.Equal(["a 5", "b 6"], told);
+        Assert.Equal([$"a {At(5)}", $"b {At(6)}"], told);
         // The second warning is about the end of the last stream.
         Assert.Equal(2, warnings.Length);
     }
 
-    private static string Old(string name, string key, string more = "", int? id = null) =>
-        (id is null ? "" : $"id: {id}\n") + $"event: {name}\ndata: {{\"key\": \"{key}\", \"version\": 1, \"value\": \"\"{more}}}\n\n";
+    [Fact]
+    public async Task A_node_whose_events_have_no_position_is_reported_as_too_old()
+    {
+        const string Old = "id: 6\nevent: put\ndata: {\"key\": \"b\", \"version\": 1, \"value\": \"\"}\n\n";
 
-    private static string New(string name, string key, int revision, string position) =>
-        $"id: {position}\n" + Old(name, key, $", \"revision\": {revision}, \"position\": \"{position}\"")
-            .Replace("}", position == Inside ? ", \"more\": true}" : "}", StringComparison.Ordinal);
+        var (told, warnings) = await WatchAsync("4", ["4", Event("put", "a", 5, At(5)) + Old]);
+
+        Assert.Equal([$"a {At(5)}"], told);
+        Assert.Contains("Upgrade the nodes before the CLI", Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
+    private static string At(int revision) => $"{revision}-{Source}";
+
+    private static string Event(string name, string key, int revision, string position) =>
+        $"id: {position}\nevent: {name}\ndata: {{\"key\": \"{key}\", \"version\": 1, \"value\": \"\", \"revision\": {revision}, "
+        + $"\"position\": \"{position}\", \"more\": {(position == Inside ? "true" : "false")}}}\n\n";
 
     // After the script, the user has lost the permission, which ends the watch.
     private static async Task<(string[] Told, string[] Warnings)> WatchAsync(string? from, string[] script)
@@ -111,7 +96,7 @@ public sealed class WatchAcrossReleasesTests
             ids.Enqueue(context.Request.Headers["Last-Event-ID"].ToString());
             var answer = script.ElementAtOrDefault((2 * ids.Count) - 1) ?? "403";
             if (int.TryParse(answer, out var status))
-                return new Problem(status, "", "", answer == Refusal ? "Last-Event-ID: 'x' is no revision." : "No.").WriteAsync(context);
+                return new Problem(status, "", "", "No.").WriteAsync(context);
             context.Response.ContentType = "text/event-stream";
             return context.Response.WriteAsync(answer);
         }
