@@ -20,7 +20,7 @@ internal sealed record Copy(uint Epoch, ulong After, bool IsPreceded) : EpochMes
     /// <summary>The <see cref="Configuration.HasStore"/> of the epoch.</summary>
     internal bool HasStore { get; init; }
 
-    /// <summary>True if the sender would ignore <see cref="Copies.StoredThrough"/>, as old releases do in an epoch without a store.</summary>
+    /// <summary>True if the sender is old, and would ignore <see cref="Copies.StoredThrough"/> in an epoch without a store.</summary>
     internal bool IgnoresStore { get; init; }
 
     public override string ToString() => $"Copy(epoch {Epoch}, after {After}{(IsPreceded ? ", preceded" : "")})";

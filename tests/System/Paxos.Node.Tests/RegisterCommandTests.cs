@@ -34,16 +34,6 @@ public sealed class RegisterCommandTests : TwoServers
     }
 
     [Fact]
-    public async Task Cas_passes_on_the_time_to_live_if_the_node_cannot_keep_it()
-    {
-        await ExpectAsync(0, "1", "set", "color", "blue", "--ttl", "90");
-
-        await ExpectAsync(0, "2", "cas", "color", "1", "red");
-
-        Assert.Equal(TimeSpan.FromSeconds(90), First.Writes.Last().Ttl);
-    }
-
-    [Fact]
     public async Task A_write_goes_to_the_next_endpoint_with_the_same_idempotency_key_and_the_next_invocation_has_another()
     {
         First.Failure = new OutcomeUnknownException("it may be chosen");

@@ -79,25 +79,22 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
         Assert.Contains($"HTTP {status}", run.Error);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_compare_and_set_is_certainly_not_written_if_its_read_gets_no_result(bool answers)
+    [Fact]
+    public async Task A_compare_and_set_is_one_put_that_keeps_the_lifetime_and_has_a_transient_key()
     {
-        var methods = new HashSet<string>();
-        await using var proxy = await ProxyAsync(async context =>
+        var requests = new HashSet<(string Line, string Key)>();
+        await using var proxy = await ProxyAsync(context =>
         {
-            methods.Add(context.Request.Method);
-            if (answers)
-                await new Problem(503, Problem.NoLeader, "No leader", "Nothing was proposed.").WriteAsync(context);
-            else
-                context.Abort();
+            var request = context.Request;
+            requests.Add(($"{request.Method} {request.QueryString}", $"{request.Headers["Idempotency-Key"]}"));
+            return new Problem(503, Problem.NoLeader, "No leader", "Nothing was proposed.").WriteAsync(context);
         });
 
         var run = await RunAsync("cas k/1 1 cli", proxy.Urls.Single());
 
-        Assert.Equal((ExitCode.Refused, "GET"), (run.ExitCode, Assert.Single(methods)));
-        Assert.Contains("not written, for certain", run.Error);
+        var (line, key) = Assert.Single(requests);
+        Assert.Equal((ExitCode.Refused, "PUT ?keep-lifetime=true"), (run.ExitCode, line));
+        Assert.StartsWith("paxos-retry-", key, StringComparison.Ordinal);
     }
 
     [Fact]
