@@ -31,10 +31,8 @@ internal enum Timer
 }
 
 /// <summary>An action that a role requests. The host carries it out.</summary>
-internal abstract record Effect
+internal closed record Effect
 {
-    private Effect() { }
-
     public sealed record Persist(Event Event) : Effect;
 
     /// <param name="Overtakes">

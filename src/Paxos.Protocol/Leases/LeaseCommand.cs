@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Paxos.Protocol.Leases;
 
 /// <summary>A command for the <see cref="LeaseMachine"/>.</summary>
-internal abstract record LeaseCommand
+internal closed record LeaseCommand
 {
     /// <summary>The maximum size of a lease's name and of its owner's name, in bytes of UTF-8.</summary>
     public const int MaxNameBytes = 512;
@@ -16,8 +16,6 @@ internal abstract record LeaseCommand
 
     /// <summary>A longer list of tickets must be split.</summary>
     public const int MaxTickets = 50_000;
-
-    private LeaseCommand() { }
 
     /// <summary>Asks for a lease. If the same process of the owner asks again, it keeps its ticket.</summary>
     /// <param name="Owner">The lease belongs to this name. Another process of the same owner takes the lease over at once.</param>

@@ -5,15 +5,13 @@ namespace Paxos.Protocol.Log;
 /// <summary>
 /// A request of a client to the log. The log applies each command of a session once, and keeps its result until the client acknowledges it.
 /// </summary>
-internal abstract record Command
+internal closed record Command
 {
     // An estimate for the kind and four numbers, most of them small.
     private const int ApplyBytes = 24;
 
     // Precedes the kind of a command with an origin.
     private const ulong WithOrigin = 12;
-
-    private Command() { }
 
     /// <summary>Only for <see cref="Apply"/> and <see cref="Keyed"/>.</summary>
     public Origin? Origin { get; init; }

@@ -5,7 +5,7 @@ namespace Paxos.Protocol.Registers;
 
 /// <param name="Key">The key, the prefix, or the first key of a transaction. Empty for a session.</param>
 /// <param name="Condition">The version that the key must have. 0: the key must not exist. Null: no condition.</param>
-internal abstract record RegisterCommand(string Key, ulong? Condition)
+internal closed record RegisterCommand(string Key, ulong? Condition)
 {
     /// <summary>In bytes.</summary>
     public const int MaxValueBytes = 1024 * 1024;
@@ -49,14 +49,14 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     }
 
     /// <summary>Concerns all groups that may have keys that begin with <see cref="Key"/>. Its result is a <see cref="CountResult"/>.</summary>
-    public abstract record OfManyKeys(string Key) : RegisterCommand(Key, null);
+    public closed record OfManyKeys(string Key) : RegisterCommand(Key, null);
 
     public sealed record DeletePrefix(string Key) : OfManyKeys(Key);
 
     public sealed record ForgetFences(string Key) : OfManyKeys(Key);
 
     /// <summary>Concerns <see cref="Session"/>, which may have keys in every group.</summary>
-    public abstract record OfSession() : OfManyKeys("");
+    public closed record OfSession() : OfManyKeys("");
 
     public sealed record OpenSession(ulong TimeoutMs) : OfSession
     {

@@ -97,7 +97,6 @@ internal static class RegisterCommandFormat
         RegisterCommand.RenewSession => Tag.RenewSession,
         RegisterCommand.RenewSessions => Tag.RenewSessions,
         RegisterCommand.CloseSession => Tag.CloseSession,
-        _ => throw new ArgumentException("This command has no form in the log.", nameof(command)),
     };
 
     private static void Write(CanonicalWriter writer, KeyComparison comparison)

@@ -109,7 +109,6 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
     {
         RegisterQuery.Get get => new RegisterAnswer(Revision, Registers.Find(get.Key) is { } found ? ImmutableArray.Create(found.ToRow(timeMs, get.Key)) : [], Next: null),
         RegisterQuery.Range range => AnswerRange(range, timeMs),
-        _ => throw new ArgumentException("This is not a query for registers.", nameof(query)),
     };
 
     /// <summary>

@@ -2,14 +2,12 @@ using System.Collections.Immutable;
 
 namespace Paxos.Protocol.Registers;
 
-internal abstract record RegisterQuery
+internal closed record RegisterQuery
 {
     public const int MaxLimit = 1000;
 
     /// <summary>The maximum size of all values on a page, in bytes. Only a page with one register may be larger.</summary>
     public const int MaxPageBytes = 1024 * 1024;
-
-    private RegisterQuery() { }
 
     public sealed record Get(string Key) : RegisterQuery;
 

@@ -47,7 +47,6 @@ internal static class CourseText
             Cause.Heard c => $"{c.Node}: hear {string.Join(", ", c.Nodes)}{And(outcomes)}",
             Cause.Ran c => $"{c.Node}: {outcomes}",
             Cause.Noted c => c.Text,
-            _ => throw new InvalidOperationException($"A cause without words: {turn.Cause}"),
         };
     }
 

@@ -19,13 +19,12 @@ internal sealed class DecreeRunner : ScenarioRunner
 
     protected override IEnumerable<RoleHost> At(NodeId node, Role? role) => scene.At(node, role);
 
-    protected override IEnumerable<Turn> Play(Command command) => command switch
+    protected override IEnumerable<Turn> Play(Command command) => command is not Command.OfDecree own ? base.Play(command) : own switch
     {
         Command.Decide c => [Decide(c)],
         Command.Read c => [Read(c)],
         Command.Learn c => [Learn(c)],
         Command.Change c => Change(c),
-        _ => base.Play(command),
     };
 
     private Turn Decide(Command.Decide command)

@@ -45,13 +45,12 @@ internal sealed class FoundingRunner : ScenarioRunner, IStage
         return new Outcome.Sends(to, message);
     }
 
-    protected override IEnumerable<Turn> Play(Command command) => command switch
+    protected override IEnumerable<Turn> Play(Command command) => command is not FoundingCommand own ? base.Play(command) : own switch
     {
         FoundingCommand.Init c => [Init(Up(c.Node))],
         FoundingCommand.Wipe c => [new Turn(new Cause.Began(StartEmpty(c.Node).Place, "starts with an empty directory"), [])],
         FoundingCommand.Beat c => [new Turn(new Cause.Began(Up(c.Node).Place, "says Hello"), Up(c.Node).Beat())],
         FoundingCommand.Hear => [Hear()],
-        _ => base.Play(command),
     };
 
     protected override IEnumerable<RoleHost> At(NodeId node, Role? role) => [hosts[node]];

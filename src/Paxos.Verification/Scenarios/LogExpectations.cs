@@ -8,7 +8,7 @@ namespace Paxos.Verification.Scenarios;
 internal sealed class LogExpectations(LogScene scene)
 {
     /// <summary>Returns null if the expectation is met, and otherwise what is true instead.</summary>
-    public string? Refute(Command expected) => expected switch
+    public string? Refute(LogCommand.Expectation expected) => expected switch
     {
         LogCommand.ExpectChosen c => Refute(c),
         LogCommand.ExpectLeader c => Refute(
@@ -30,7 +30,6 @@ internal sealed class LogExpectations(LogScene scene)
         LogCommand.ExpectVoters c => scene[c.Node].Configuration.Voters.Select(voter => voter.Id).SequenceEqual(c.Voters.Order())
             ? null
             : $"{c.Node} has {scene[c.Node].Configuration}",
-        _ => throw new InvalidOperationException($"An expectation that can't be looked at: {expected}"),
     };
 
     private static string? Refute(IReadOnlyList<NodeId> nodes, Predicate<NodeId> isSo, Func<NodeId, string> instead)

@@ -24,7 +24,7 @@ internal sealed class LogRunner : ScenarioRunner
     protected override IEnumerable<RoleHost> At(NodeId node, Role? role) =>
         scene[node].Roles.Where(host => role is null || host.Place.Role == role);
 
-    protected override IEnumerable<Turn> Play(Command command) => command switch
+    protected override IEnumerable<Turn> Play(Command command) => command is not LogCommand own ? base.Play(command) : own switch
     {
         LogCommand.Given c => [Given(c)],
         LogCommand.Miss c => [Miss(c)],
@@ -39,8 +39,7 @@ internal sealed class LogRunner : ScenarioRunner
         LogCommand.Hear => Hear(),
         LogCommand.Transfer c => [Say(c.Node, $"is to make way for {c.To}", new Transfer(++asked, c.To))],
         LogCommand.Members c => [Change(c)],
-        LogCommand c => [Expect(c)],
-        _ => base.Play(command),
+        LogCommand.Expectation c => [Expect(c)],
     };
 
     private Place Leading(NodeId node) => new(node, scene.Protocol.Leading);
@@ -196,7 +195,7 @@ internal sealed class LogRunner : ScenarioRunner
 
     private static Turn Noted(string text) => new(new Cause.Noted(text, $"({char.ToUpperInvariant(text[0])}{text[1..]}.)"), []);
 
-    private Turn Expect(LogCommand command) => expectations.Refute(command) is { } instead
+    private Turn Expect(LogCommand.Expectation command) => expectations.Refute(command) is { } instead
         ? throw NotSo(instead)
         : new Turn(new Cause.Noted("it is so", $"✓ {Step.Text["expect ".Length..]}"), []);
 

@@ -120,7 +120,8 @@ internal abstract class ScenarioRunner(Scenario scenario, Network network)
         Command.Sync c => Sync(c),
         Command.Crash c => Crash(c).Select(crashed => new Turn(crashed, [])),
         Command.Restart c => Restart(c),
-        _ => throw new InvalidOperationException($"A command that can't be played: {command}"),
+        Command.OfDecree or FoundingCommand or LogCommand =>
+            throw new InvalidOperationException($"{command} belongs to another kind of scenario."),
     };
 
     private IEnumerable<Turn> Duplicate(Selector selector)

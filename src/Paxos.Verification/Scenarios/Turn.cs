@@ -7,10 +7,8 @@ namespace Paxos.Verification.Scenarios;
 /// <summary>One line of the course: what a role did, or what happened to a message.</summary>
 internal sealed record Turn(Cause Cause, IReadOnlyList<Outcome> Outcomes);
 
-internal abstract record Cause
+internal closed record Cause
 {
-    private Cause() { }
-
     public sealed record Began(Place Place, string What) : Cause;
 
     /// <param name="Changed">The message has changed the state of the role.</param>

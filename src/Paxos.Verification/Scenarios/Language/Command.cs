@@ -9,19 +9,20 @@ namespace Paxos.Verification.Scenarios;
 /// <param name="Comments">The comments above and after the command.</param>
 internal sealed record Step(int Line, string Text, IReadOnlyList<string> Comments, Command Command);
 
-internal abstract record Command
+internal closed record Command
 {
-    private protected Command() { }
+    /// <summary>A command that only scenarios of single-decree Paxos have.</summary>
+    public closed record OfDecree : Command;
 
-    public sealed record Decide(NodeId Node, Value Value) : Command;
+    public sealed record Decide(NodeId Node, Value Value) : OfDecree;
 
-    public sealed record Read(NodeId Node) : Command;
+    public sealed record Read(NodeId Node) : OfDecree;
 
     /// <summary>The learner asks all nodes what is chosen.</summary>
-    public sealed record Learn(NodeId Node) : Command;
+    public sealed record Learn(NodeId Node) : OfDecree;
 
     /// <summary>The log tells the node that the voters change.</summary>
-    public sealed record Change(NodeId Node, Configuration Next) : Command;
+    public sealed record Change(NodeId Node, Configuration Next) : OfDecree;
 
     public sealed record Deliver(Selector Selector) : Command;
 

@@ -2,7 +2,7 @@ using Paxos.Protocol;
 
 namespace Paxos.Verification.Scenarios;
 
-internal abstract record FoundingCommand : Command
+internal closed record FoundingCommand : Command
 {
     public sealed record Init(NodeId Node) : FoundingCommand;
 

@@ -2,10 +2,8 @@ using Paxos.Protocol;
 
 namespace Paxos.Verification.Scenarios;
 
-internal abstract record LogCommand : Command
+internal closed record LogCommand : Command
 {
-    private LogCommand() { }
-
     /// <summary>The node has this journal when the scenario begins.</summary>
     /// <param name="Vote">Null: the node has not voted in this term.</param>
     /// <param name="Log">The term of each entry.</param>
@@ -47,37 +45,39 @@ internal abstract record LogCommand : Command
     /// <param name="Action">add, remove or promote.</param>
     public sealed record Members(NodeId Node, string Action, NodeId Member) : LogCommand;
 
+    public closed record Expectation : LogCommand;
+
     /// <param name="Entry">Null: nothing is chosen in the slot.</param>
-    public sealed record ExpectChosen(ulong Slot, string? Entry) : LogCommand;
+    public sealed record ExpectChosen(ulong Slot, string? Entry) : Expectation;
 
     /// <param name="Node">Null: no node considers itself the leader.</param>
-    public sealed record ExpectLeader(NodeId? Node) : LogCommand;
+    public sealed record ExpectLeader(NodeId? Node) : Expectation;
 
-    public sealed record ExpectWaiting(IReadOnlyList<NodeId> Nodes) : LogCommand;
+    public sealed record ExpectWaiting(IReadOnlyList<NodeId> Nodes) : Expectation;
 
     /// <summary>The last slot that each of these nodes has applied.</summary>
-    public sealed record ExpectApplied(IReadOnlyList<NodeId> Nodes, ulong Slot) : LogCommand;
+    public sealed record ExpectApplied(IReadOnlyList<NodeId> Nodes, ulong Slot) : Expectation;
 
-    public sealed record ExpectTerm(IReadOnlyList<NodeId> Nodes, ulong Term) : LogCommand;
+    public sealed record ExpectTerm(IReadOnlyList<NodeId> Nodes, ulong Term) : Expectation;
 
     /// <summary>Each of these nodes has a log with these terms.</summary>
-    public sealed record ExpectLog(IReadOnlyList<NodeId> Nodes, IReadOnlyList<ulong> Terms) : LogCommand;
+    public sealed record ExpectLog(IReadOnlyList<NodeId> Nodes, IReadOnlyList<ulong> Terms) : Expectation;
 
     /// <summary>These nodes, and no others, vote for the candidate in its current term.</summary>
-    public sealed record ExpectVotes(NodeId Candidate, IReadOnlyList<NodeId> Nodes) : LogCommand;
+    public sealed record ExpectVotes(NodeId Candidate, IReadOnlyList<NodeId> Nodes) : Expectation;
 
     /// <summary>The last call of the node's client has no answer yet.</summary>
-    public sealed record ExpectUnanswered(NodeId Node) : LogCommand;
+    public sealed record ExpectUnanswered(NodeId Node) : Expectation;
 
     /// <summary>The last slot that the node's acceptor has trimmed.</summary>
-    public sealed record ExpectTrimmed(NodeId Node, ulong Slot) : LogCommand;
+    public sealed record ExpectTrimmed(NodeId Node, ulong Slot) : Expectation;
 
     /// <param name="Value">Null: the node does not have the key.</param>
-    public sealed record ExpectHolds(NodeId Node, string Key, string? Value) : LogCommand;
+    public sealed record ExpectHolds(NodeId Node, string Key, string? Value) : Expectation;
 
     /// <summary>The last answer of the node's client.</summary>
-    public sealed record ExpectAnswer(NodeId Node, string Answer) : LogCommand;
+    public sealed record ExpectAnswer(NodeId Node, string Answer) : Expectation;
 
     /// <summary>The voters in the last configuration that the node has applied.</summary>
-    public sealed record ExpectVoters(NodeId Node, IReadOnlyList<NodeId> Voters) : LogCommand;
+    public sealed record ExpectVoters(NodeId Node, IReadOnlyList<NodeId> Voters) : Expectation;
 }
