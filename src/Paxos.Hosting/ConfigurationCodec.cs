@@ -29,7 +29,7 @@ internal static class ConfigurationCodec
     {
         try
         {
-            using var reader = new StreamReader(new MemoryStream(bytes.ToArray()), StrictUtf8);
+            using var reader = new StreamReader(new ReadOnlyMemoryStream(bytes), StrictUtf8);
             return Parse(reader.ReadToEnd());
         }
         catch (DecoderFallbackException e)

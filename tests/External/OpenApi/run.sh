@@ -33,7 +33,7 @@ cat >app/app.csproj <<END
   </PropertyGroup>
   <ItemGroup>
     <PackageReference Include="Microsoft.Kiota.Bundle" Version="2.1.2" />
-    <PackageReference Include="Newtonsoft.Json" Version="13.0.1" />
+    <PackageReference Include="Newtonsoft.Json" Version="13.0.4" />
   </ItemGroup>
 </Project>
 END

@@ -51,7 +51,7 @@ internal static class RegisterJson
     {
         if (bytes.Span is not [0xFF or 0xFE or 0, ..])
             return bytes.Span.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes;
-        using var reader = new StreamReader(new MemoryStream(bytes.ToArray()));
+        using var reader = new StreamReader(new ReadOnlyMemoryStream(bytes));
         return Encoding.UTF8.GetBytes(reader.ReadToEnd());
     }
 

@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Paxos.Actors.Storage;
 
 /// <summary>
-/// Syncs a file or a directory, and throws if the disk has failed. On Linux, .NET 10 does not report a failed fsync, so no other code may
-/// call <see cref="RandomAccess.FlushToDisk"/> or <see cref="FileStream.Flush(bool)"/>.
+/// Syncs a file or a directory, and throws if the disk has failed. Use it instead of <see cref="RandomAccess.FlushToDisk"/> and
+/// <see cref="FileStream.Flush(bool)"/>, because .NET has no fdatasync, and its calls bypass an <see cref="IVirtualDisk"/>.
 /// </summary>
 internal static unsafe class FileSync
 {

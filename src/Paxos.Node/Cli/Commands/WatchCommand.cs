@@ -36,15 +36,17 @@ internal static class WatchCommand
         ClientRun run, string what, bool isPrefix, WatchPosition? from, bool isLocal, bool showsPositions, CancellationToken ct)
     {
         using var node = run.Connect();
-        var output = new StandardOutput(run.Terminal.Process.Output);
-        var streams = new WatchStreams(node, what, isPrefix, from, e => output.WriteLineAsync(Format(e))) { IsLocal = isLocal };
+        // Completes when the reader has closed the pipe. Faults if a write fails otherwise, for example on a full disk.
+        var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var output = StandardStream.OpenText(run.Terminal.Process.Output, onHangup: () => closed.TrySetResult());
+        var streams = new WatchStreams(node, what, isPrefix, from, e => PrintAsync(output, Format(e), closed)) { IsLocal = isLocal };
         var client = new WatchClient(node, run.Endpoints, streams, why => run.Error.WriteLineAsync(Printable.Line($"{run.Name}: {why}")));
         try
         {
             var watching = client.RunAsync(ct);
-            if (await Task.WhenAny(watching, output.WhenClosed) != watching)
+            if (await Task.WhenAny(watching, closed.Task) != watching)
             {
-                await output.WhenClosed;
+                await closed.Task;
                 return ExitCode.BrokenPipe;
             }
             const string NotServed = "no node serves the watch:";
@@ -59,6 +61,21 @@ internal static class WatchCommand
         string Format(WatchReport e) => run.Json
             ? JsonSerializer.Serialize(e, TerminalJson.Line.WatchReport)
             : Printable.Line(showsPositions ? $"{e.Position} {Line(e)}" : Line(e));
+    }
+
+    private static async Task PrintAsync(TextWriter output, string line, TaskCompletionSource closed)
+    {
+        // A line after a lost one would hide the gap.
+        if (closed.Task.IsCompleted)
+            return;
+        try
+        {
+            await output.WriteLineAsync(line);
+        }
+        catch (IOException e)
+        {
+            _ = StandardStream.IsBrokenPipe(e) ? closed.TrySetResult() : closed.TrySetException(e);
+        }
     }
 
     private static string Line(WatchReport e)

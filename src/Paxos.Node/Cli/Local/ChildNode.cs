@@ -17,11 +17,7 @@ internal sealed class ChildNode : IDisposable
     {
         Node = node;
         this.process = process;
-        process.OutputDataReceived += (_, e) => Print(output, e.Data);
-        process.ErrorDataReceived += (_, e) => Print(output, e.Data);
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        Exited = WhenExitedAsync();
+        Exited = PrintUntilExitAsync(output);
     }
 
     public LocalNode Node { get; }
@@ -71,16 +67,16 @@ internal sealed class ChildNode : IDisposable
 
     public void Dispose() => process.Dispose();
 
-    private async Task<int> WhenExitedAsync()
+    private async Task<int> PrintUntilExitAsync(TextWriter output)
     {
+        await foreach (var line in process.ReadAllLinesAsync())
+            Print(output, line.Content);
         await process.WaitForExitAsync();
         return process.ExitCode;
     }
 
-    private void Print(TextWriter output, string? line)
+    private void Print(TextWriter output, string line)
     {
-        if (line is null)
-            return;
         lock (lastLines)
         {
             if (lastLines.Count == LinesKept)

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
@@ -13,7 +12,6 @@ internal sealed class StandardStream : Stream
 {
     private const int Input = 0;
     private const int Output = 1;
-    private const int WindowsOutput = -11;
     private const int GetDescriptorFlags = 1;
     private const int Interrupted = 4;
     private const int BrokenPipe = 32;
@@ -56,7 +54,7 @@ internal sealed class StandardStream : Stream
     {
         if (!OperatingSystem.IsWindows())
             return new StandardStream(Output, "output");
-        var handle = new SafeFileHandle(GetStdHandle(WindowsOutput), ownsHandle: false);
+        var handle = Console.OpenStandardOutputHandle();
         if (handle.IsInvalid)
             throw new UsageException("the standard output is closed. Connect it to a pipe or a file.");
         var stream = new FileStream(handle, FileAccess.Write, bufferSize: 0);
@@ -65,6 +63,18 @@ internal sealed class StandardStream : Stream
         // A FileStream would not move the position that the file's other writers share.
         stream.Dispose();
         return Console.OpenStandardOutput();
+    }
+
+    /// <summary>Returns a writer that fails if nobody reads the standard output any more, as in <c>paxos watch | head</c>.</summary>
+    /// <param name="output">It is returned as it is, unless it is the redirected console.</param>
+    /// <param name="onHangup">On Linux, it is called when the reader closes the pipe. Elsewhere, only the next write finds out.</param>
+    public static TextWriter OpenText(TextWriter output, Action onHangup)
+    {
+        if (output != Console.Out || !Console.IsOutputRedirected)
+            return output;
+        if (OperatingSystem.IsLinux())
+            new Thread(() => AwaitHangup(onHangup)) { IsBackground = true }.Start();
+        return TextWriter.Synchronized(new StreamWriter(OpenOutput(), Console.OutputEncoding) { AutoFlush = true });
     }
 
     /// <summary>Returns true if a write has failed because the reader has ended.</summary>
@@ -100,14 +110,30 @@ internal sealed class StandardStream : Stream
     // .NET sets FD_CLOEXEC on such a descriptor, whereas an inherited one never has that flag.
     private static bool IsClosed(int descriptor) => Control(descriptor, GetDescriptorFlags) != 0;
 
+    private static void AwaitHangup(Action onHangup)
+    {
+        // Without any events to wait for, poll returns only for an error or a hangup.
+        if (WaitFor(Output, events: 0))
+            onHangup();
+    }
+
+    private static bool WaitFor(int descriptor, short events)
+    {
+        var entry = new PollEntry(descriptor, events, Found: 0);
+        int count;
+        do
+            count = Poll(ref entry, 1, Timeout.Infinite);
+        while (count < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        return count > 0;
+    }
+
     private void WaitOrThrow(short readiness)
     {
         var error = Marshal.GetLastPInvokeError();
         if (error != WouldBlock && error != Interrupted)
             throw new IOException(Marshal.GetPInvokeErrorMessage(error), error);
         // The next read or write reports any failure.
-        var entry = new PollEntry(descriptor, readiness, Found: 0);
-        _ = Poll(ref entry, 1, Timeout.Infinite);
+        _ = WaitFor(descriptor, readiness);
     }
 
     [DllImport("libc", EntryPoint = "read", SetLastError = true)]
@@ -119,11 +145,8 @@ internal sealed class StandardStream : Stream
     [DllImport("libc", EntryPoint = "fcntl")]
     private static extern int Control(int descriptor, int command);
 
-    [DllImport("libc", EntryPoint = "poll")]
+    [DllImport("libc", EntryPoint = "poll", SetLastError = true)]
     private static extern int Poll(ref PollEntry entry, nuint count, int timeoutMs);
-
-    [DllImport("kernel32")]
-    private static extern nint GetStdHandle(int which);
 
     private readonly record struct PollEntry(int Descriptor, short Events, short Found);
 }

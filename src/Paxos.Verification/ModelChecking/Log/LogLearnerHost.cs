@@ -152,7 +152,7 @@ internal sealed class LogLearnerHost : IHost, ILogConsumer, ISnapshotSource, ISn
     ulong ISnapshotStore.Load(Action<Stream> restore)
     {
         if (newest.Slot > 0)
-            restore(new MemoryStream(newest.State.Bytes.ToArray()));
+            restore(new ReadOnlyMemoryStream(newest.State.Bytes));
         return newest.Slot;
     }
 
@@ -175,7 +175,7 @@ internal sealed class LogLearnerHost : IHost, ILogConsumer, ISnapshotSource, ISn
     bool ISnapshotStore.Accept(ulong slot, Action<Stream> restore)
     {
         Keep(slot, incoming);
-        restore(new MemoryStream(incoming.Bytes.ToArray()));
+        restore(new ReadOnlyMemoryStream(incoming.Bytes));
         return true;
     }
 
