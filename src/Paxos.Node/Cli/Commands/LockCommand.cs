@@ -92,7 +92,8 @@ internal static class LockCommand
             await using var held = acquired;
             if (held is null)
                 return failure;
-            using var command = LockedCommand.Start(job.Program, job.Arguments, name, held.Token, interrupted.Token);
+            using var command = LockedCommand.Start(
+                job.Program, job.Arguments, name, held.Token, readsProc: OperatingSystem.IsLinux(), interrupted.Token);
             if (await command.RunAsync(held, options.Times.Interval, signals, job.AwaitsChildren) is { } exitCode)
                 return exitCode;
             await run.Error.WriteLineAsync(

@@ -21,25 +21,32 @@ internal sealed class LockedCommand : IDisposable
     private readonly CommandGuard? guard;
     private readonly CommandJob? job;
     private readonly Process process;
+    private readonly bool readsProc;
+    private readonly ListedTree? listed;
 
-    private LockedCommand(CommandGuard? guard, CommandJob? job, Process process) =>
-        (this.guard, this.job, this.process) = (guard, job, process);
+    private LockedCommand(CommandGuard? guard, CommandJob? job, Process process, bool readsProc)
+    {
+        (this.guard, this.job, this.process, this.readsProc) = (guard, job, process, readsProc);
+        listed = readsProc || OperatingSystem.IsWindows() ? null : new ListedTree(process);
+    }
 
     /// <param name="program">The path of the program.</param>
+    /// <param name="readsProc">True on Linux. Another Unix finds the command's processes with ps.</param>
     /// <exception cref="CommandNotStartedException">The program cannot be executed.</exception>
     /// <exception cref="OperationCanceledException">The caller was interrupted before the command started.</exception>
-    public static LockedCommand Start(string program, IEnumerable<string> arguments, string name, ulong token, CancellationToken ct)
+    public static LockedCommand Start(
+        string program, IEnumerable<string> arguments, string name, ulong token, bool readsProc, CancellationToken ct)
     {
         var start = new ProcessStartInfo(program, arguments);
         start.Environment["PAXOS_LOCK_NAME"] = name;
         start.Environment["PAXOS_LOCK_TOKEN"] = token.ToString(CultureInfo.InvariantCulture);
-        if (OperatingSystem.IsLinux())
+        if (readsProc)
             ProcessTree.KeepOrphans();
         CommandGuard? guard = null;
         if (!OperatingSystem.IsWindows())
         {
             UnixSignals.RestoreBrokenPipeForChildren();
-            guard = CommandGuard.TryStart(readsProc: OperatingSystem.IsLinux());
+            guard = CommandGuard.TryStart(readsProc);
             guard?.Mark(start);
         }
         // After the start of the guard, which takes time. The terminal does not repeat a Ctrl-C for a command that starts later.
@@ -53,7 +60,7 @@ internal sealed class LockedCommand : IDisposable
             var job = OperatingSystem.IsWindows() ? CommandJob.TryEnter() : null;
             var process = StartProgram(start);
             guard?.Watch(process.Id);
-            return new LockedCommand(guard, job, process);
+            return new LockedCommand(guard, job, process, readsProc);
         }
         catch (Win32Exception e)
         {
@@ -86,7 +93,7 @@ internal sealed class LockedCommand : IDisposable
                 Pass(signal);
             }
             wasRunning &= !process.HasExited;
-            if (OperatingSystem.IsLinux())
+            if (readsProc)
                 ProcessTree.ReapOrphans(process.Id, guard?.Id);
             guard?.Watch(Roots());
             var now = Stopwatch.GetTimestamp();
@@ -97,7 +104,8 @@ internal sealed class LockedCommand : IDisposable
             {
                 (isEnding, isTerminated) = (true, true);
                 isCutShort |= isHeld && process.ExitCode == 0 && RunsOnlyInBackground();
-                Signal(UnixSignals.Terminate);
+                // After a loss, only Linux can find the orphans that SIGTERM would leave.
+                Signal(isHeld || readsProc ? PosixSignal.SIGTERM : UnixSignals.Kill);
             }
             // This process may have slept since it last held the lock. Then there is no time left for the command to end by itself.
             if (!isHeld && Stopwatch.GetElapsedTime(heldAt, now) > margin / 2)
@@ -142,25 +150,27 @@ internal sealed class LockedCommand : IDisposable
 
     // The guard needs the ids of orphans, because a process that sets its title overwrites the mark in its environment.
     private IEnumerable<int> Roots() =>
-        (OperatingSystem.IsLinux() ? ProcessTree.Children(guard?.Id) : []).Union(process.HasExited ? [] : [process.Id]);
+        (readsProc ? ProcessTree.Children(guard?.Id) : listed?.Known ?? []).Union(process.HasExited ? [] : [process.Id]);
 
-    private bool IsAnyLeft() => OperatingSystem.IsLinux() && ProcessTree.HasAny(guard?.Id);
+    private bool IsAnyLeft() => readsProc ? ProcessTree.HasAny(guard?.Id) : listed?.HasAny() ?? false;
 
     private bool RunsOnlyInBackground() =>
-        OperatingSystem.IsLinux() && ProcessTree.Find(guard?.Id) is { Count: > 0 } running && !running.Contains(process.Id);
+        readsProc && ProcessTree.Find(guard?.Id) is { Count: > 0 } running && !running.Contains(process.Id);
 
     private void Pass(PosixSignal signal)
     {
         // The terminal sends Ctrl-C to the command too. Some programs end at once if they get it twice.
-        if (signal != PosixSignal.SIGTERM && (!OperatingSystem.IsLinux() || ProcessTree.HasTerminal))
+        if (signal != PosixSignal.SIGTERM && (readsProc ? ProcessTree.HasTerminal : listed?.HasTerminal() ?? true))
             return;
-        Signal(UnixSignals.NumberOf(signal));
+        Signal(signal);
     }
 
-    private void Signal(int signal)
+    private void Signal(PosixSignal signal)
     {
-        if (OperatingSystem.IsLinux())
-            ProcessTree.Signal(ProcessTree.Find(guard?.Id), signal);
+        if (readsProc)
+            UnixSignals.Send(ProcessTree.Find(guard?.Id), signal);
+        else if (listed is not null)
+            listed.Signal(signal);
         else
             process.Kill(entireProcessTree: true);
     }

@@ -71,12 +71,6 @@ internal static class ProcessTree
             Array.Clear(info);
     }
 
-    public static void Signal(List<int> processes, int signal)
-    {
-        foreach (var process in processes)
-            _ = Kill(process, signal);
-    }
-
     private static int ParentOf(string[] stat) => int.Parse(stat[Parent], CultureInfo.InvariantCulture);
 
     private static IEnumerable<(int Id, string[] Stat)> Started(int? except) =>
@@ -107,9 +101,6 @@ internal static class ProcessTree
             return null;
         }
     }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int Kill(int process, int signal);
 
     [DllImport("libc", EntryPoint = "prctl")]
     private static extern int Control(int option, nuint value, nuint unused3, nuint unused4, nuint unused5);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 
 namespace Paxos.Node.Cli;
@@ -8,12 +10,15 @@ internal static class UnixSignals
     public const int Hangup = 1;
     public const int Interrupt = 2;
     public const int Quit = 3;
-    public const int Kill = 9;
     public const int BrokenPipe = 13;
     public const int Terminate = 15;
 
     /// <summary>A shell reports this plus the number of the signal that has ended a process.</summary>
     public const int ExitCodeBase = 128;
+
+#pragma warning disable CA1416 // Windows has no SIGKILL, but there the callers use Process.Kill for every signal.
+    public const PosixSignal Kill = PosixSignal.SIGKILL;
+#pragma warning restore CA1416
 
     private const nint DefaultAction = 0;
 
@@ -24,6 +29,25 @@ internal static class UnixSignals
         PosixSignal.SIGQUIT => Quit,
         _ => Terminate,
     };
+
+    /// <summary>Sends the signal to each of these processes that still runs.</summary>
+    public static void Send(IEnumerable<int> processes, PosixSignal signal)
+    {
+        foreach (var id in processes)
+        {
+            if (!Process.TryGetProcessById(id, out var process))
+                continue;
+            try
+            {
+                using (process)
+                    _ = process.Signal(signal);
+            }
+            catch (Win32Exception)
+            {
+                // The process belongs to another user, as under sudo. The others must still get the signal.
+            }
+        }
+    }
 
     /// <summary>
     /// .NET ignores SIGPIPE, and a child would inherit that. exec resets a handled signal, so getpid serves as a harmless handler.

@@ -8,6 +8,8 @@ namespace Paxos.Node.Tests.Cli;
 [Trait("Tier", "ci")]
 public sealed class CommandGuardTests
 {
+    private const int SigKill = 9;
+
     [Theory]
     [InlineData(true, true)]
     [InlineData(false, true)]
@@ -25,7 +27,7 @@ public sealed class CommandGuardTests
         // The output ends only when the child has ended too.
         Assert.Empty(await command.StandardOutput.ReadToEndAsync().WaitAsync(Eventually.Bound));
         await command.WaitForExitAsync();
-        Assert.Equal(UnixSignals.ExitCodeBase + UnixSignals.Kill, command.ExitCode);
+        Assert.Equal(UnixSignals.ExitCodeBase + SigKill, command.ExitCode);
     }
 
     [Theory]
