@@ -54,9 +54,11 @@ internal sealed class HostProgress
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+#pragma warning disable RS0030 // No public API shows when the host has stopped its hosted services.
     private static FieldInfo? FieldOf<T>(IHost? host, string name) =>
         host?.GetType().GetField(name, BindingFlags.Instance | BindingFlags.NonPublic) is { } field
         && field.FieldType == typeof(IEnumerable<T>) ? field : null;
+#pragma warning restore RS0030
 
     private Task<Task> StopOf(List<Step> steps) => Task.WhenAny(Task.WhenAll(steps.Select(step => step.Stopped)), overdue.Task);
 

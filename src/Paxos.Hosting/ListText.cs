@@ -44,9 +44,10 @@ internal static class ListText
         return items.FindAll(item => keys.Contains(item.Key, StringComparer.OrdinalIgnoreCase));
     }
 
-    // A section has no public way to its sources.
+#pragma warning disable RS0030 // A section has no public way to its sources.
     private static IConfigurationRoot? RootOf(IConfigurationSection entry) =>
         entry.GetType().GetField("_root", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(entry) as IConfigurationRoot;
+#pragma warning restore RS0030
 
     private static Dictionary<string, string?> Named(IConfigurationSection entry, string text)
     {

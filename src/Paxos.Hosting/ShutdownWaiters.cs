@@ -13,8 +13,10 @@ internal sealed class ShutdownWaiters
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
+#pragma warning disable RS0030 // No public API shows who waits for a task.
     private static readonly FieldInfo? Continuations =
         typeof(Task).GetField("m_continuationObject", BindingFlags.NonPublic | BindingFlags.Instance);
+#pragma warning restore RS0030
 
     private readonly ActorSystem system;
     private readonly Task shutdown;

@@ -10,7 +10,7 @@ namespace Paxos.Actors.Platforms;
 
 /// <summary>
 /// The clock, the randomness and the other services of the machine that an actor system uses. A simulation passes its own in the setup of
-/// the system. The analyzer refuses all other clocks and sources of randomness (src/BannedSymbols.txt).
+/// the system. The analyzer refuses all other clocks and sources of randomness (src/BannedSymbols.Platform.txt).
 /// </summary>
 internal sealed class Platform : Setup
 {

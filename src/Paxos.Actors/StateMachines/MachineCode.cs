@@ -11,7 +11,9 @@ namespace Paxos.Actors.StateMachines;
 /// <remarks>It follows no delegate in a field, no interface of another object, and no reflection.</remarks>
 internal sealed class MachineCode
 {
+#pragma warning disable RS0030 // Apply may change state in the private methods of an app's machine.
     private const BindingFlags Methods = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+#pragma warning restore RS0030
 
     private static readonly Dictionary<short, OpCode> Codes = typeof(OpCodes).GetFields()
         .Select(field => (OpCode)field.GetValue(null)!).ToDictionary(code => code.Value);

@@ -8,7 +8,9 @@ namespace Paxos.Actors.StateMachines;
 /// <summary>The fields that a machine has beside its <c>State</c>. Tells which of them hold state, and puts their values back.</summary>
 internal sealed class MachineFields
 {
+#pragma warning disable RS0030 // The private fields of an app's machine may hold state outside its snapshots.
     private const BindingFlags Statics = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+#pragma warning restore RS0030
 
     private static readonly ConditionalWeakTable<Type, MachineFields> Known = [];
 

@@ -18,10 +18,12 @@ internal sealed class Requester(IActorRef sender, HoldRequest request, GatewayCo
     /// Only this task knows whether the grant or the timeout came first, because a death watch reports both alike. Akka.NET does not expose
     /// it, so its source is found by its type.
     /// </remarks>
+#pragma warning disable RS0030 // Akka.NET does not expose the task of an Ask.
     public Task? Ask => field ??= askType?.GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
         .Where(each => each.FieldType == typeof(TaskCompletionSource<>).MakeGenericType(askType.GenericTypeArguments))
         .Select(each => (Task?)each.FieldType.GetProperty(nameof(TaskCompletionSource.Task))!.GetValue(each.GetValue(sender)))
         .FirstOrDefault();
+#pragma warning restore RS0030
 
     /// <summary>Returns false if the Ask has not taken the grant, because it has ended or expects another type.</summary>
     public bool TryGrant(Granted granted)

@@ -12,7 +12,9 @@ namespace Paxos.Actors.Registers;
 /// <param name="Json">How JSON treats the member. Null: JSON does not know it.</param>
 internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, bool IsStored, JsonPropertyInfo? Json)
 {
+#pragma warning disable RS0030 // The checks must see the private members of an app's types, because JSON would lose their state.
     public const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+#pragma warning restore RS0030
     private const string BackingField = ">k__BackingField";
 
     private static readonly ConditionalWeakTable<JsonTypeInfo, StateMember[]> Known = [];

@@ -83,15 +83,19 @@ internal sealed class TypeCheck(JsonSerializerOptions options, bool isStrict = f
         if (!member.IsPublic && member.IsField)
             return info.Properties.Count == 0;
         var isFixed = member.Member is PropertyInfo { SetMethod: null } or FieldInfo { IsInitOnly: true };
+#pragma warning disable RS0030 // A private constructor of an app's type may set the member.
         var constructors = info.Type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(each => each.GetParameters() is not [var only] || only.ParameterType != info.Type);
+#pragma warning restore RS0030
         return !isFixed
             || (typeof(System.Collections.IEnumerable).IsAssignableFrom(member.Type) && member.Type != typeof(string))
             || constructors.Any(each => !each.Equals(info.ConstructorAttributeProvider) && each.GetParameters().Length > 0);
     }
 
+#pragma warning disable RS0030 // A private field of an app's type may hold state that JSON would lose.
     // A getter shows state if the type has nothing else, or if a field has its name. A field that may be null is taken for a cache.
     private static bool ShowsField(StateMember getter, JsonTypeInfo info) => getter.Owner.GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Any(field =>
+#pragma warning restore RS0030
         field.FieldType.IsValueType && Nullable.GetUnderlyingType(field.FieldType) is null && !field.Name.EndsWith("__BackingField", StringComparison.Ordinal)
         && (!StateMember.Of(info).Any(member => member.IsRead)
             || (!field.IsInitOnly && field.Name.TrimStart('_').Equals(getter.Name, StringComparison.OrdinalIgnoreCase))));

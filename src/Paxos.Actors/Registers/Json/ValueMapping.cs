@@ -11,8 +11,7 @@ namespace Paxos.Actors.Registers;
 /// <param name="IsLenient">True for the default codec of registers, which reads more than its options say.</param>
 internal readonly record struct ValueMapping(JsonTypeInfo? Info, bool IsLenient)
 {
-    private static readonly MethodInfo LenientRead =
-        typeof(ValueMapping).GetMethod(nameof(ReadLeniently), BindingFlags.NonPublic | BindingFlags.Static)!;
+    private static readonly MethodInfo LenientRead = typeof(ValueMapping).GetMethod(nameof(ReadLeniently))!;
 
     private static readonly ConcurrentDictionary<Type, Func<byte[], object?>> LenientReads = new();
 
@@ -82,7 +81,7 @@ internal readonly record struct ValueMapping(JsonTypeInfo? Info, bool IsLenient)
         }
     }
 
-    private static object? ReadLeniently<T>(byte[] json) => RegisterJson.Read<T>(json);
+    public static object? ReadLeniently<T>(byte[] json) => RegisterJson.Read<T>(json);
 
     private object? Read(ReadOnlySpan<byte> json, JsonTypeInfo info) => IsLenient
         ? LenientReads.GetOrAdd(info.Type, type => LenientRead.MakeGenericMethod(type).CreateDelegate<Func<byte[], object?>>())([.. json])

@@ -55,9 +55,10 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
 
     protected override void PreStart()
     {
-        // The plugin takes an interceptor only from a setup of the actor system, which the node cannot add.
+#pragma warning disable RS0030 // The plugin takes an interceptor only from a setup of the actor system, which the node cannot add.
         var field = typeof(SqlWriteJournal).GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
             .Single(each => each.FieldType == typeof(JournalConfig));
+#pragma warning restore RS0030
         var settings = (JournalConfig)field.GetValue(this)!;
         if (settings.DataOptions is not null || Drivers.DialectOf(settings.ProviderName ?? "") != Dialect.Sqlite)
         {
