@@ -11,7 +11,8 @@ public sealed class SnapshotFuzzTests
 {
     private const int Rounds = 2_000;
 
-    private static readonly Type[] Refusals = [typeof(InvalidDataException), typeof(EndOfStreamException)];
+    // A replica stops at a snapshot that names a newer version of its state machine.
+    private static readonly Type[] Refusals = [typeof(InvalidDataException), typeof(EndOfStreamException), typeof(ReplicaStoppedException)];
 
     [Fact]
     public void Bytes_are_a_replica_or_are_refused()
