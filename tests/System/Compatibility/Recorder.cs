@@ -1,5 +1,5 @@
 // record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper,
-// TRANSACTIONS if it has log rules 6, and RULES9, RULES11 and RULES12 if it has those rules. KEPT_STATES is defined if it
+// TRANSACTIONS if it has log rules 6, and RULES9, RULES11, RULES12 and RULES13 if it has those rules. KEPT_STATES is defined if it
 // keeps a differing state aside, and has the file peer-stores.
 using Paxos.Node.Tests.Compatibility;
 using Paxos.Node.Tests.Processes;
@@ -47,6 +47,12 @@ switch (args)
 
     case ["kept-state", var folder]:
         await SampleKeptState.RecordAsync(folder);
+        break;
+#endif
+
+#if RULES13
+    case ["rules-13", var folder]:
+        await SampleRules13.RecordAsync(folder);
         break;
 #endif
 

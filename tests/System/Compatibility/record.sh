@@ -47,6 +47,7 @@ PROJECT
 }
 record() { dotnet "$release"/recorder/bin/Debug/*/Paxos.Node.Tests.dll "$@"; }
 pack() { tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$2" "$1" && rm -r "${scratch:?}/$1"; }
+# A release with the constant Oldest has all rules up to 12, but no names for them.
 has_rule() { grep -qs "$1" "$release/src/Paxos.Protocol/Log/LogRules.cs"; }
 
 if [ $# -gt 1 ]; then
@@ -55,7 +56,7 @@ if [ $# -gt 1 ]; then
   shared+=(SampleCluster)
   items='<PackageReference Include="Npgsql" /><Content Include="../hocon/postgres.conf" CopyToOutputDirectory="Always" />'
   if has_rule Newest; then symbols+=';RULES'; fi
-  if has_rule DecisionsCanBeRetired; then shared+=(SampleRules11) symbols+=';RULES11'; fi
+  if has_rule 'DecisionsCanBeRetired\|Oldest'; then shared+=(SampleRules11) symbols+=';RULES11'; fi
   if grep -q MySqlConnector "$release/Directory.Packages.props"; then
     sources+=";$support/MariaDb/*.cs;$support/Paths/TemporaryDirectory.cs" symbols+=';MARIADB'
     items+='<PackageReference Include="MySqlConnector" />'
@@ -78,17 +79,21 @@ fi
 if grep -q segment-journal "$release/src/Paxos.Actors/reference.conf"; then
   shared+=(SampleTransactions) journals+=(segment-journal) symbols+=';TRANSACTIONS'
 fi
-if has_rule TransactionsMayBeLong; then
+if has_rule 'TransactionsMayBeLong\|Oldest'; then
   shared+=(SampleRules9) symbols+=';RULES9'
 fi
-if has_rule DecisionsCanBeRetired; then
+if has_rule 'DecisionsCanBeRetired\|Oldest'; then
   shared+=(SampleRules11) symbols+=';RULES11'
 fi
-if has_rule StoresHoldManyRanges; then
+if has_rule 'StoresHoldManyRanges\|Oldest'; then
   shared+=(SampleOldCopy) journals+=(outside) clusters+=(old-copy) symbols+=';RULES12'
 fi
 if grep -q own-table "$release/src/Paxos.Actors/reference.conf"; then
   shared+=(SamplePeerStores SampleKeptState) journals+=(own-table long-id) clusters+=(peer-stores kept-state) symbols+=';KEPT_STATES'
+fi
+if has_rule LastingKeys; then
+  # The other journals and the files about older copies have the formats of the release before.
+  shared+=(SampleTills SampleRules13) journals=(sqlite-journal segment-journal) clusters=(rules-13) symbols+=';RULES13'
 fi
 build_recorder Paxos.Node
 
@@ -98,6 +103,7 @@ for protocol in "${protocols[@]}"; do
   for journal in "${journals[@]}"; do
     # The choice of the table does not depend on the protocol.
     [[ $protocol.$journal != raft.own-table && $protocol.$journal != raft.long-id ]] || continue
+    [[ $protocol.$journal != raft.sqlite-journal || $symbols != *RULES13* ]] || continue
     settings="paxos { protocol = $protocol, journal-plugin = \"paxos.$journal\" }"
     # A journal that a connection string names has the file journal-ends.
     [[ $journal = *journal ]] || settings="paxos.protocol = $protocol
@@ -108,7 +114,9 @@ for protocol in "${protocols[@]}"; do
     # One fixture has many small segments, and the other one has segments of the default size.
     [ "$protocol.$journal" != raft.segment-journal ] || settings+=$'\npaxos.segment-journal.segment-bytes = 4096'
     # Only a cluster that began with log rules below 10 has the file assumed-settings. The fixtures of Raft begin with the newest rules.
-    [[ $protocol != paxos || $symbols != *RULES11* ]] || record bootstrap "$scratch/data" "$settings"$'\npaxos.log.newest-rules = 9'
+    if [[ $protocol = paxos && $symbols = *RULES11* && $symbols != *RULES13* ]]; then
+      record bootstrap "$scratch/data" "$settings"$'\npaxos.log.newest-rules = 9'
+    fi
     [[ $symbols != *RULES11* ]] || record client "$scratch/data" "$settings" snapshot
     record snapshot "$scratch/data" "$settings"
     [[ $symbols != *RULES11* ]] || record client "$scratch/data" "$settings" journal

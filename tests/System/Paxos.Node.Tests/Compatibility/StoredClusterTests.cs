@@ -152,14 +152,14 @@ public sealed class StoredClusterTests : IDisposable
     private static string[] StatesIn(string directory) =>
         [.. Directory.GetFiles(Path.Combine(directory, "snapshots")).Where(file => Path.GetExtension(file) is ".differs" or ".aside")];
 
-    private static SimulatedCluster Load(string folder, SimulatedCluster cluster)
+    internal static SimulatedCluster Load(string folder, SimulatedCluster cluster)
     {
         foreach (var node in cluster.Names)
             Folders.Copy(Path.Combine(folder, node), cluster.DirectoryOf(node));
         return cluster;
     }
 
-    private static Task StartAllAsync(SimulatedCluster cluster)
+    internal static Task StartAllAsync(SimulatedCluster cluster)
     {
         foreach (var node in cluster.Names)
             cluster.Start(node);
