@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../../.."
 release=$(tests/System/Compatibility/build.sh)
 name=${1:-Client}
 source=$PWD/tests/System/Compatibility/$name.cs
-libraries=${2:-$release/src/Paxos.Node/bin/Debug/net10.0}
+libraries=${2:-$release/src/Paxos.Node/bin/Debug/net11.0}
 folder=$release-$name${2:+-upgraded}
 
 # The copy is written last, so an interrupted build is never used.

@@ -31,7 +31,7 @@ public sealed class SurfaceTests(SurfaceTests.Release release) : IClassFixture<S
     [InlineData("member", "QuotaExceeded")]
     [InlineData("member", "ExceptionType")]
     [InlineData("command", "paxos journal move")]
-    [InlineData("flag", "--detailed-exit-codes")]
+    [InlineData("flag", "--dry-run")]
     [InlineData("variable", "PAXOS_LOCK_TOKEN")]
     [InlineData("setting", "paxos.hearing.patience")]
     [InlineData("setting", "paxos.members.ID.roles")]
@@ -54,14 +54,14 @@ public sealed class SurfaceTests(SurfaceTests.Release release) : IClassFixture<S
     [InlineData("Paxos.Actors.Exceptions", "type RetirementRefusedException")]
     [InlineData("CommandFailedException", "member ExceptionType")]
     [InlineData("paxos.hearing", "setting paxos.hearing.patience")]
-    [InlineData("--detailed", "flag paxos set --detailed-exit-codes")]
+    [InlineData("--dry", "flag paxos delete --dry-run")]
     public void A_step_covers_no_other_name(string gone, string removed) =>
         Assert.Equal([removed], Surface.Missing(release.Lines, release.Lines.Except([removed]), [gone]));
 
     [Theory]
-    [InlineData("CanonicalWriter")]
-    [InlineData("AssertAllFired")]
-    [InlineData("ProtocolNames")]
+    [InlineData("EquatableArray")]
+    [InlineData("WatchPositionConverter")]
+    [InlineData("RegisterViewState")]
     public void A_public_name_that_no_page_shows_may_go(string name)
     {
         Assert.Contains(ApiSurface.All(release.Root), line => Surface.Names(line, name));

@@ -27,15 +27,12 @@ public sealed class AppUpgradeTests
         var newest = PaxosExtension.DefaultConfig().GetInt("paxos.log.newest-rules");
         foreach (var group in (string[])["default", "bank"])
             await apps.WaitForLineAsync($"Group {group} uses log rules {newest} ");
-        // The commands that have thrown so far keep their first half, also in a replay.
-        var halves = apps.Rounds;
         foreach (var id in Ids)
         {
             await apps.KillAsync(id);
-            var updated = await apps.RoundAsync(Ids.First(other => other != id));
-            Assert.Equal($$"""{"Count":{{apps.Rounds}},"Note":"kept"} expires""", updated);
+            await apps.RoundAsync(Ids.First(other => other != id));
             apps.Start(id, built);
-            await apps.AgreeAsync(halves);
+            await apps.AgreeAsync();
         }
 
         async Task ReplaceAsync(string program, string settings = "")
@@ -46,7 +43,7 @@ public sealed class AppUpgradeTests
                 foreach (var other in Ids.Except([id]))
                     await apps.RoundAsync(other);
                 apps.Start(id, program, settings);
-                await apps.AgreeAsync(halves: apps.Rounds);
+                await apps.AgreeAsync();
             }
         }
     }
@@ -77,19 +74,17 @@ public sealed class AppUpgradeTests
             running.Remove(id);
         }
 
-        /// <summary>Returns the register that the round has updated.</summary>
-        public async Task<string> RoundAsync(string id)
+        public async Task RoundAsync(string id)
         {
             var updated = await AskAsync(id, $"{++Rounds}");
-            Assert.StartsWith($"{{\"Count\":{Rounds}", updated, StringComparison.Ordinal);
-            return updated;
+            Assert.Equal($$"""{"Count":{{Rounds}},"Note":"kept"} expires""", updated);
         }
 
-        /// <param name="halves">How many of the throwing commands have changed the state.</param>
-        public async Task AgreeAsync(int halves)
+        /// <summary>Asserts that all replicas are equal, and have undone the commands that threw.</summary>
+        public async Task AgreeAsync()
         {
             var state = Assert.Single((await Task.WhenAll(Ids.Select(id => AskAsync(id, "state")))).Distinct());
-            Assert.StartsWith($"stopped 0, withdrawn {Rounds + halves}, deposited {Rounds}:", state, StringComparison.Ordinal);
+            Assert.StartsWith($"stopped 0, withdrawn {Rounds}, deposited {Rounds}:", state, StringComparison.Ordinal);
         }
 
         public Task WaitForLineAsync(string words) => Eventually.HoldsAsync(

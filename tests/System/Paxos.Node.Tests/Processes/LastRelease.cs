@@ -4,7 +4,7 @@ namespace Paxos.Node.Tests.Processes;
 internal static class LastRelease
 {
     /// <summary>The newest log rules of the release.</summary>
-    public const int LogRules = 12;
+    public const int LogRules = 13;
 
     /// <summary>Returns the path of paxos.dll.</summary>
     public static async Task<string> ProgramAsync()
