@@ -61,7 +61,7 @@ public sealed class SurfaceTests(SurfaceTests.Release release) : IClassFixture<S
     [Theory]
     [InlineData("EquatableArray")]
     [InlineData("WatchPositionConverter")]
-    [InlineData("RegisterViewState")]
+    [InlineData("PaxosHostingExtensions")]
     public void A_public_name_that_no_page_shows_may_go(string name)
     {
         Assert.Contains(ApiSurface.All(release.Root), line => Surface.Names(line, name));
