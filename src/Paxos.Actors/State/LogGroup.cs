@@ -28,6 +28,9 @@ internal sealed class LogGroup : IDisposable
     /// <summary>True if the node can be ready while this group has no leader.</summary>
     public bool IsOptional { get; init; }
 
+    /// <summary>The class of the state machine, whose code may change with each start. Null: the machine is built in.</summary>
+    public Type? AppMachine { get; init; }
+
     /// <summary>The values of this node. Those of the leader are in force.</summary>
     public ReplicatedSettings Settings { get; }
 

@@ -90,6 +90,7 @@ internal sealed class MachineSetup<TCommand, TResult>(
             new MachineAdapter<TCommand, TResult>(create(), commands, watchedResults) { NewestVersion = newest };
         var group = new LogGroup(new GroupId(Name), NewAnnounced, settings, rules.Settings)
         {
+            AppMachine = rules.Machine.IsBuiltIn ? null : rules.Machine.GetType(),
             NewestVersion = newest,
             VersionOf = rules.VersionOf,
             OnVersion = version => shapes.OnVersion(Name, version),

@@ -24,6 +24,9 @@ public abstract class StateMachine<TCommand, TResult>
     /// <summary>The size to which the current command may grow the state, in bytes. 0: there is no limit.</summary>
     internal long LimitBytes { get; set; }
 
+    /// <summary>True for a machine of this library, whose results change only with the log rules.</summary>
+    internal virtual bool IsBuiltIn => false;
+
     /// <summary>Null: the format of the snapshots is unknown.</summary>
     internal virtual JsonShape[]? StateShape => null;
 

@@ -19,6 +19,8 @@ internal sealed class UserMachine(Action<ImmutableSortedDictionary<string, User>
 
     private ImmutableSortedDictionary<string, User> users = Nobody;
 
+    internal override bool IsBuiltIn => true;
+
     public override string? Refuse(UserChange change) => change.After?.Problem;
 
     public override bool Apply(UserChange change, in Context context)

@@ -111,6 +111,8 @@ internal sealed class ReplicatedTree(TreeSettings settings)
     // Each request and each part of an import is checked when it is executed, so that its client gets the error in its own protocol.
     public bool MayGrow(ReadOnlyMemory<byte> command) => false;
 
+    internal override bool IsBuiltIn => true;
+
     internal override Value ReplicatedSettings { get => settings.Encode(); set => settings = TreeSettings.Decode(value); }
 
     private TreeWriter Writer => writer ??= new TreeWriter(tree);
