@@ -120,7 +120,8 @@ public sealed class PaxosSetup : Setup
 
     /// <inheritdoc cref="WithMachine{TCommand,TResult}" path="/*[not(self::exception)]"/>
     /// <exception cref="ArgumentException">
-    /// The name is invalid or in use, the machine has state outside <c>State</c>, or JSON would lose a part of its data.
+    /// The name is invalid or in use, or JSON would lose a part of the machine's data. Or the machine has state outside <c>State</c>, or
+    /// mutable data without <see cref="NoUndoAttribute"/> or <see cref="NotStateAttribute"/>.
     /// </exception>
     public PaxosSetup WithMachine<TState, TCommand, TResult>(
         string name,
@@ -128,7 +129,7 @@ public sealed class PaxosSetup : Setup
         ICodec<TCommand>? commands = null,
         ICodec<TResult>? results = null)
     {
-        if (create().SnapshotProblem(create) is { } problem)
+        if (create().DataProblem is { } problem)
             throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(create));
         return WithMachine<TCommand, TResult>(name, create, commands, results);
     }

@@ -1,15 +1,10 @@
-using System.ComponentModel;
-using System.Reflection;
-
 namespace Paxos.Actors.Registers;
 
 /// <summary>A readable value of a register that is handed out more than once.</summary>
 /// <remarks>Invariant: no two readers get the same mutable object. Only an immutable value is kept, and otherwise its bytes.</remarks>
 internal readonly struct KeptValue<T>
 {
-    // The attribute counts only on a sealed type, as in HybridCache, because it says nothing about a subtype.
-    private static readonly bool IsShared = Immutability.Holds(typeof(T))
-        || (typeof(T).IsSealed && typeof(T).GetCustomAttribute<ImmutableObjectAttribute>() is { Immutable: true });
+    private static readonly bool IsShared = Immutability.Holds(typeof(T));
 
     private readonly Versioned<T>? shared;
     private readonly byte[]? bytes;

@@ -124,15 +124,15 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     private void Change<T>(in Context context, IOutput output, T argument, Action<StateMachine<TCommand, TResult>, Context, T> change)
     {
         using var call = new MachineCall(this, output);
-        held = context.Rules.FailuresAreUndone && Machine.TryBeginChange() ? notifications : null;
+        held = context.Rules.FailuresAreUndone && Machine.TryBeginChange(context) ? notifications : null;
         try
         {
             change(Machine, context, argument);
         }
         catch (Exception e) when (held is not null && e is not OutOfMemoryException)
         {
-            // Watchers must learn of changes that stay. Another release may have an immutable state, and must get the same digest.
-            if (!Machine.TryUndoChange())
+            // Watchers must learn of changes that stay. Another release may undo the call, and must get the same digest.
+            if (!Machine.TryUndoChange(context))
             {
                 foreach (var (topic, notification) in notifications)
                     output.NotifyOutsideDigest(topic, notification);

@@ -1,86 +1,108 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Text.Json.Serialization;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Actors.StateMachines;
 
-/// <summary>The fields that a machine has beside its <c>State</c>. Tells which of them hold state, and puts their values back.</summary>
+/// <summary>The fields that a machine has beside its <c>State</c>. Checks their declarations, and puts their values back.</summary>
+/// <remarks>
+/// Invariant: a machine that passes the check either has <see cref="NoUndoAttribute"/>, or gets an exact undo from its earlier values.
+/// </remarks>
 internal sealed class MachineFields
 {
-#pragma warning disable RS0030 // The private fields of an app's machine may hold state outside its snapshots.
-    private const BindingFlags Statics = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-#pragma warning restore RS0030
-
     private static readonly ConditionalWeakTable<Type, MachineFields> Known = [];
 
+    private static readonly string[] Services =
+    [
+        "Akka.Event.ILoggingAdapter", "Microsoft.Extensions.Logging.ILogger", "Microsoft.Extensions.Logging.ILoggerFactory",
+        "Serilog.ILogger", "NLog.ILogger", "log4net.ILog",
+    ];
+
+    private readonly Type machine;
+    private readonly FieldInfo[] all;
     private readonly FieldInfo[] assignable;
-    private readonly (FieldInfo Field, bool IsAssigned)[] unsaved;
+    private readonly Lazy<string?> problem;
 
     private MachineFields(Type machine)
     {
-        FieldInfo[] fields = [.. Mutability.FieldsOf(machine)];
-        assignable = [.. fields.Where(field => !field.IsInitOnly)];
-        var applying = MachineCode.OfChanges(machine);
-        var restoring = new MachineCode(machine, "Restore");
-        var hashing = new MachineCode(machine, $"get_{nameof(IHashedMachine.StateHash)}");
-        RestoresMutableData = fields.Any(field => restoring.Uses(field) && applying.ChangesContentOf(field)
-            && !field.FieldType.IsValueType && !IsInjected(field) && !IsIgnored(field));
-        // Such a machine may save its fields in ways that its code does not show.
-        var hasOwnSnapshots = machine.GetMethod("Restore", [typeof(Stream)]) is { } restore && Mutability.IsOfApp(restore.DeclaringType!)
-            && !restoring.Uses(typeof(StateMachine<,,>).GetMethod("Restore")!);
-        unsaved = hasOwnSnapshots ? [] :
-        [
-            .. from field in fields.Concat(Mutability.ClassesOf(machine).SelectMany(type => type.GetFields(Statics)))
-               where applying.Assigns(field) || (applying.ChangesContentOf(field) && !applying.IsLookupTable(field))
-               where !restoring.Uses(field) && !IsHash(field) && !IsIgnored(field)
-               select (field, applying.Assigns(field)),
-        ];
-
-        // A node compares the hash after each restore, and reports a difference.
-        bool IsHash(FieldInfo field) => hashing.Assigns(field) || (hashing.Uses(field)
-            && (field.FieldType == typeof(ulong) || field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase)));
+        this.machine = machine;
+        var owner = machine;
+        List<FieldInfo> fields = [];
+        for (; !IsBaseClass(owner); owner = owner.BaseType!)
+            fields.AddRange(owner.GetFields(StateMember.Declared | BindingFlags.Static));
+        all = [.. fields];
+        assignable = [.. all.Where(field => field is { IsStatic: false, IsInitOnly: false })];
+        IsUndone = !machine.IsDefined(typeof(NoUndoAttribute), inherit: true);
+        problem = new(() => FindProblem(state: owner.GenericTypeArguments[0]));
     }
 
-    /// <summary>True if the machine's <c>Restore</c> fills an object that commands change in place, and that is no cache.</summary>
-    public bool RestoresMutableData { get; }
+    /// <summary>False if the machine declares that it is never undone.</summary>
+    public bool IsUndone { get; }
+
+    /// <summary>Why an undo or a restart would lose data of the machine, with the remedies. Null: it would not.</summary>
+    public string? Problem => problem.Value;
 
     /// <summary>The number of values that <see cref="Save"/> stores.</summary>
     public int Count => assignable.Length;
 
     public static MachineFields Of(Type machine) => Known.GetValue(machine, static type => new MachineFields(type));
 
-    /// <summary>Returns the members that commands change, although no snapshot has them.</summary>
-    /// <param name="create">Creates another machine. An object that both have is a service of the app, and no state.</param>
-    public IEnumerable<string> OutsideSnapshots(object machine, Func<object> create) =>
-        from each in unsaved
-        where each.IsAssigned || !IsService(each.Field, machine, create)
-        select StateMember.SourceName(each.Field);
-
-    public void Save(object machine, object?[] values)
+    public void Save(object instance, object?[] values)
     {
         for (var i = 0; i < assignable.Length; i++)
-            values[i] = assignable[i].GetValue(machine);
+            values[i] = assignable[i].GetValue(instance);
     }
 
-    public void PutBack(object machine, object?[] values)
+    public void PutBack(object instance, object?[] values)
     {
         for (var i = 0; i < assignable.Length; i++)
-            assignable[i].SetValue(machine, values[i]);
+            assignable[i].SetValue(instance, values[i]);
     }
 
-    private static bool IsService(FieldInfo field, object machine, Func<object> create) => field.IsStatic
-        ? !IsCollection(field)
-        : IsInjected(field) || (field.GetValue(machine) is { } own && create() is var other && other.GetType() == machine.GetType()
-            && ReferenceEquals(own, field.GetValue(other)));
+    private static bool IsBaseClass(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(StateMachine<,,>);
 
-    private static bool IsInjected(FieldInfo field) => !IsCollection(field) && (field.FieldType.IsInterface
-        || field.DeclaringType!.GetConstructors(StateMember.Declared)
-            .Any(constructor => constructor.GetParameters().Any(parameter => parameter.ParameterType == field.FieldType)));
+    private static bool NeedsNoMark(Type type) => type.GetInterfaces().Append(type).Any(each => Services.Contains(each.FullName))
+        || (type.IsGenericType && type.GetGenericTypeDefinition().FullName == "Microsoft.Extensions.Options.IOptions`1");
 
-    private static bool IsCollection(FieldInfo field) => field.FieldType.IsArray || Mutability.IsCollection(field.FieldType);
+    private static (string Path, string Reason)? MutablePart(FieldInfo field) =>
+        Immutability.MutablePart(field.FieldType, Immutability.NameOf(field));
 
-    private static bool IsIgnored(FieldInfo field) => field.IsDefined(typeof(JsonIgnoreAttribute))
-        || field.DeclaringType!.GetProperty(StateMember.SourceName(field), StateMember.Declared | Statics)
-            ?.IsDefined(typeof(JsonIgnoreAttribute)) == true;
+    private string? FindProblem(Type state)
+    {
+        var declare = $"put [NoUndo] on {Remedy.NameOf(machine)}, and let each command throw before it changes anything.";
+        if (IsUndone && Immutability.MutablePart(state, "State") is var (path, reason))
+        {
+            return $"A command that throws cannot be undone, because '{path}' {reason}. Use records and immutable collections. "
+                + $"Or, also if the machine has data already, {declare}";
+        }
+        FieldInfo[] data = [.. all.Where(field => !Immutability.IsMarked(field) && !NeedsNoMark(field.FieldType))];
+        if (IsUndone && data.Select(MutablePart).OfType<(string Path, string Reason)>().ToList() is [_, ..] parts)
+        {
+            var reasons = string.Join(", and ", parts.Select(each => $"'{each.Path}' {each.Reason}"));
+            return $"A command that throws cannot be undone, because {reasons}. "
+                + "Mark a service, a cache or a constant table with [NotState]. Move other data into State, with immutable types. "
+                + $"If Restore fills the member, you can instead {declare}";
+        }
+        return OutsideSnapshots(data).Select(Immutability.NameOf).ToList() is [_, ..] lost
+            ? $"Its snapshots have only State, so a restart loses '{string.Join("', '", lost)}'. Move it into State, or mark it with "
+                + "[NotState] if no result depends on it. If it has data already, restart no node before you have read that with a query."
+            : null;
+    }
+
+    // The code of a machine can only prevent its start. It decides no result.
+    private IEnumerable<FieldInfo> OutsideSnapshots(FieldInfo[] data)
+    {
+        var restoring = new MachineCode(machine, "Restore");
+        // Such a machine may save its fields in ways that its code does not show.
+        if (machine.GetMethod("Restore", [typeof(Stream)]) is { } restore && !IsBaseClass(restore.DeclaringType!)
+            && !restoring.Uses(typeof(StateMachine<,,>).GetMethod("Restore")!))
+        {
+            return [];
+        }
+        var applying = MachineCode.OfChanges(machine);
+        // A getter that assigns a field keeps a cache in it.
+        var hashing = new MachineCode(machine, $"get_{nameof(IHashedMachine.StateHash)}");
+        return data.Where(field => (applying.Assigns(field) || MutablePart(field) is not null)
+            && !restoring.Uses(field) && !hashing.Assigns(field));
+    }
 }

@@ -76,7 +76,7 @@ internal sealed class MachineSetup<TCommand, TResult>(
         var spare = NewMachine();
         if (spare.NewestVersion is < 0 and var newest)
             throw new PaxosConfigurationException($"The NewestVersion of the state machine '{Name}' is {newest}, but must be 0 or more.");
-        return spare.Machine.SnapshotProblem(create) is { } problem ? throw new PaxosConfigurationException(Refusal(Name, problem)) : spare;
+        return spare.Machine.DataProblem is { } problem ? throw new PaxosConfigurationException(Refusal(Name, problem)) : spare;
     }
 
     public override HostedMachine Host(

@@ -33,15 +33,14 @@ public abstract class StateMachine<TCommand, TResult>
     /// <inheritdoc cref="IStateMachine.Settings"/>
     internal virtual Value ReplicatedSettings { get => default; set { } }
 
-    /// <summary>Returns why a snapshot would not bring the state back, with the remedy. Null: it would, or that cannot be known.</summary>
-    /// <param name="create">Creates another such machine.</param>
-    internal virtual string? SnapshotProblem(Func<object> create) => null;
+    /// <summary>Why a snapshot or an undo would not bring the state back, with the remedy. Null: nothing is known.</summary>
+    internal virtual string? DataProblem => null;
 
     /// <summary>Remembers the state for <see cref="TryUndoChange"/>. False: only the app knows where the state is.</summary>
-    internal virtual bool TryBeginChange() => false;
+    internal virtual bool TryBeginChange(in Context context) => false;
 
     /// <summary>Puts back the state of the last <see cref="TryBeginChange"/>. False: the changes stay.</summary>
-    internal virtual bool TryUndoChange() => false;
+    internal virtual bool TryUndoChange(in Context context) => false;
 
     /// <summary>
     /// Returns why the command makes no sense, or null. It is called before the command is proposed, by any thread, on a machine that
@@ -51,8 +50,8 @@ public abstract class StateMachine<TCommand, TResult>
 
     /// <summary>
     /// Applies one command. An exception is the command's result, and its caller gets a <see cref="CommandFailedException"/>. So it must
-    /// happen on every node or on none. A <see cref="StateMachine{TState,TCommand,TResult}"/> with an immutable state then changes
-    /// nothing, and notifies nobody. In any other machine, changes made before the exception may stay.
+    /// happen on every node or on none. A <see cref="StateMachine{TState,TCommand,TResult}"/> then changes nothing, and notifies
+    /// nobody. Changes made before the exception stay in a machine without <c>State</c>, or with <see cref="NoUndoAttribute"/>.
     /// </summary>
     public abstract TResult Apply(TCommand command, in Context context);
 

@@ -1,19 +1,19 @@
 using Paxos.Actors.Registers;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.StateMachines;
 
 /// <summary>A state machine that keeps all its data in <see cref="State"/>. It writes, checks and restores its own snapshots.</summary>
 /// <remarks>
 /// <para>
-/// Prefer records and immutable collections. They are encoded in the background, and a command that throws leaves them unchanged.
+/// The state and the fields need immutable types, such as records and immutable collections, so that a command that throws can be undone.
+/// Otherwise, use <see cref="NotStateAttribute"/> on the field, or <see cref="NoUndoAttribute"/> on the class.
 /// </para>
 /// <inheritdoc cref="StateMachine{TCommand,TResult}" path="/remarks/node()"/>
 /// </remarks>
 public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCommand, TResult>
 {
     private static readonly bool IsImmutable = Immutability.Holds(typeof(TState));
-
-    private static readonly bool ChangesInPlace = Mutability.Holds(typeof(TState));
 
     private readonly ICodec<TState> codec;
     private readonly MachineFields fields;
@@ -42,24 +42,21 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
     /// <summary>The replicated state. No other field or property of the machine is in a snapshot.</summary>
     public TState State { get; protected set; }
 
-    internal override string? SnapshotProblem(Func<object> create) => fields.OutsideSnapshots(this, create).ToList() is [_, ..] lost
-        ? $"Its snapshots have only State, so a restart loses '{string.Join("', '", lost)}'. Move it into State, or mark it with "
-            + "[JsonIgnore] if no result depends on it. If it has data already, restart no node before you have read that with a query."
-        : (codec as JsonCodec<TState>)?.UnreadableMembers.FirstOrDefault();
+    internal override string? DataProblem => (codec as JsonCodec<TState>)?.UnreadableMembers.FirstOrDefault() ?? fields.Problem;
 
-    internal override bool TryBeginChange()
+    internal override bool TryBeginChange(in Context context)
     {
-        stateBefore = State;
-        fields.Save(this, fieldsBefore);
+        if (fields.IsUndone || !context.Rules.UndoIsDeclared)
+        {
+            stateBefore = State;
+            fields.Save(this, fieldsBefore);
+        }
         return true;
     }
 
-    // A State that was replaced is put back whatever its type is. Otherwise a release that adds a list to the state would keep a change
-    // that the earlier release undoes.
-    internal override bool TryUndoChange()
+    internal override bool TryUndoChange(in Context context)
     {
-        var isReplaced = typeof(TState).IsValueType ? !Equals(stateBefore, State) : !ReferenceEquals(stateBefore, State);
-        if (fields.RestoresMutableData || (ChangesInPlace && !isReplaced))
+        if (!(context.Rules.UndoIsDeclared ? fields.IsUndone : InferredUndo.Applies(GetType(), stateBefore, State)))
             return false;
         State = stateBefore;
         fields.PutBack(this, fieldsBefore);

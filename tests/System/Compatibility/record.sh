@@ -94,6 +94,7 @@ fi
 if has_rule LastingKeys; then
   # The other journals and the files about older copies have the formats of the release before.
   shared+=(SampleTills SampleRules13) journals=(sqlite-journal segment-journal) clusters=(rules-13) symbols+=';RULES13'
+  [ -f "$release/src/Paxos.Actors/StateMachines/NoUndoAttribute.cs" ] || sources+=";$PWD/src/Paxos.Actors/StateMachines/NoUndoAttribute.cs"
 fi
 build_recorder Paxos.Node
 

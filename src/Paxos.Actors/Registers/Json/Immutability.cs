@@ -1,28 +1,148 @@
+using System.Collections.Frozen;
 using System.Collections.Immutable;
+using System.Collections.ObjectModel;
+using System.ComponentModel;
 using System.Reflection;
-using static Paxos.Actors.Registers.StateMember;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
+using Paxos.Actors.StateMachines;
 
 namespace Paxos.Actors.Registers;
 
-/// <summary>Tells from declarations whether data can change.</summary>
-/// <remarks>It checks the types and modifiers of private fields, and looks up none by name.</remarks>
-internal static class Immutability
+/// <summary>Tells from declarations whether the data of a type can change in place. In doubt, it can.</summary>
+/// <remarks>It knows the types of .NET and F# by their names, so neither a runtime nor a build's configuration changes an answer.</remarks>
+internal sealed class Immutability
 {
-    /// <summary>True if no part of such a value can change, so that another thread may read it. In doubt, it is false.</summary>
-    public static bool Holds(Type type) => Holds(type, seen: []);
+    // These are as immutable as their type arguments.
+    private static readonly Type[] Fixed =
+    [
+        typeof(string), typeof(Uri), typeof(Version), typeof(Type), typeof(Regex), typeof(TimeZoneInfo), typeof(StringComparer),
+        typeof(Nullable<>), typeof(KeyValuePair<,>), typeof(FrozenSet<>), typeof(FrozenDictionary<,>),
+    ];
 
-    private static bool Holds(Type type, HashSet<Type> seen)
+    private static readonly string[] FixedNames =
+    [
+        "Tuple", "ValueTuple",
+        "FSharpList", "FSharpMap", "FSharpSet", "FSharpOption", "FSharpValueOption", "FSharpResult", "FSharpChoice", "Unit",
+    ];
+
+    // These offer no change, but the object behind them may be mutable.
+    private static readonly Type[] Views =
+    [
+        typeof(IEnumerable<>), typeof(IReadOnlyCollection<>), typeof(IReadOnlyList<>), typeof(IReadOnlySet<>),
+        typeof(IReadOnlyDictionary<,>), typeof(ReadOnlyCollection<>), typeof(ReadOnlySet<>), typeof(ReadOnlyDictionary<,>),
+        typeof(ReadOnlyMemory<>),
+    ];
+
+    private readonly HashSet<Type> seen = [];
+
+    // True: read-only views and marked members count as immutable.
+    private bool IsTrusting { get; init; }
+
+    /// <summary>True if nobody can change a part of such a value, so that threads and readers may share it.</summary>
+    public static bool Holds(Type type) => new Immutability().Find(type, path: "") is null;
+
+    /// <summary>Returns the first unmarked part that the owner of such a value can change without a cast, or null.</summary>
+    public static (string Path, string Reason)? MutablePart(Type type, string path) =>
+        new Immutability { IsTrusting = true }.Find(type, path);
+
+    /// <summary>True if the app has declared that no result depends on the field, or on the property or the parameter behind it.</summary>
+    public static bool IsMarked(FieldInfo field)
     {
-        if (IsScalar(type) || !seen.Add(type))
-            return true;
-        // The nested types are builders.
-        if (type.Namespace == typeof(ImmutableList).Namespace && !type.IsNested && !type.IsArray)
-            return type.GenericTypeArguments.All(item => Holds(item, seen));
-        if (type.HasElementType || type.IsInterface || type == typeof(object) || (type.IsGenericType && !type.IsSealed))
-            return false;
-        return FieldsOf(type).All(field => (field.IsInitOnly || type.IsValueType) && Holds(field.FieldType, seen))
-            && (type.IsSealed || TypeCheck.SubtypesOf(type).All(derived => Holds(derived, seen)));
+        var name = NameOf(field);
+        var parameters = field.DeclaringType!.GetConstructors(StateMember.Declared).SelectMany(each => each.GetParameters());
+        ICustomAttributeProvider[] declarations = [field, .. PropertiesOf(field), .. parameters.Where(each => each.Name == name)];
+        return declarations.SelectMany(each => each.GetCustomAttributes(inherit: false))
+            .Any(mark => mark is NotStateAttribute or JsonIgnoreAttribute { Condition: JsonIgnoreCondition.Always });
     }
 
-    private static IEnumerable<FieldInfo> FieldsOf(Type? type) => type?.GetFields(Declared).Concat(FieldsOf(type.BaseType)) ?? [];
+    /// <summary>Returns the name of the field in the source. F# appends an @ to some names.</summary>
+    public static string NameOf(FieldInfo field) => StateMember.SourceName(field).Split('@')[0];
+
+    private static IEnumerable<PropertyInfo> PropertiesOf(FieldInfo field) =>
+        field.DeclaringType!.GetProperties(StateMember.Declared | BindingFlags.Static).Where(each => each.Name == NameOf(field));
+
+    private (string, string)? Find(Type type, string path)
+    {
+        if (type.IsEnum || !seen.Add(type))
+            return null;
+        if (type.HasElementType || type.IsGenericParameter || type.IsFunctionPointer || type.IsAssignableTo(typeof(Delegate)))
+            return Mutable(type, path);
+        if (IsOfRuntime(type))
+            return IsFixed(type) ? First(type.GenericTypeArguments.Select(item => Find(item, $"{path}[…]"))) : Mutable(type, path);
+        // The attribute says nothing about a subtype.
+        if (type.IsSealed)
+            return type.GetCustomAttribute<ImmutableObjectAttribute>() is { Immutable: true } ? null : InFields(type, path);
+        // Anybody may implement an interface, unless it lists its subtypes.
+        var subtypes = type.IsInterface && !type.IsDefined(typeof(JsonDerivedTypeAttribute), inherit: false) ? [] : SubtypesOf(type);
+        if ((type.IsAbstract && subtypes is []) || (type.IsGenericType && !IsTrusting))
+            return Mutable(type, path);
+        return InFields(type, path)
+            ?? First(subtypes.Select(each => each.IsValueType ? InFields(each, path, isBoxed: true) : Find(each, path)));
+    }
+
+    private (string, string)? InFields(Type type, string path, bool isBoxed = false)
+    {
+        // The copy of a struct has its own fields.
+        var isCopied = type.IsValueType && !isBoxed;
+        var fields = type.GetFields(StateMember.Declared).Where(field => !IsTrusting || !IsMarked(field));
+        return First(fields.Select(field => !isCopied && IsAssignable(field)
+                ? ($"{path}.{NameOf(field)}", "can be assigned")
+                : First(TypesOf(field).Select(each => Find(each, $"{path}.{NameOf(field)}")))))
+            ?? (type.BaseType is not { } parent || parent == typeof(object) || parent == typeof(ValueType) ? null
+                : IsOfRuntime(parent) ? Find(parent, path)
+                : InFields(parent, path));
+    }
+
+    private bool IsFixed(Type type)
+    {
+        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+        // The nested types are builders and enumerators.
+        return !type.IsNested && (Fixed.Contains(definition) || FixedNames.Contains(Remedy.NameOf(type))
+            || type.Namespace == typeof(ImmutableList).Namespace || (IsTrusting && Views.Contains(definition))
+            || (type is { IsValueType: true, IsGenericType: false } && type != typeof(CancellationToken)));
+    }
+
+    // The field behind a property of F# is never readonly.
+    private static bool IsAssignable(FieldInfo field) =>
+        !field.IsInitOnly && !(field.Name.EndsWith('@') && PropertiesOf(field).Any(property => property.SetMethod is null));
+
+    // A union of C# keeps its value as an object, and has a constructor for each case.
+    private static IEnumerable<Type> TypesOf(FieldInfo field) =>
+        field.FieldType == typeof(object) && field.DeclaringType!.IsDefined(typeof(UnionAttribute), inherit: false)
+            ? field.DeclaringType.GetConstructors().SelectMany(each => each.GetParameters()).Select(each => each.ParameterType)
+                .DefaultIfEmpty(field.FieldType)
+            : [field.FieldType];
+
+    // The cases of a generic union of F# are nested types, with the same type parameters.
+    private static Type[] SubtypesOf(Type type)
+    {
+        var declared = type.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).Select(each => each.DerivedType)
+            .Concat(type.GetNestedTypes(StateMember.Declared))
+            .Select(Closed).Where(each => each != type && type.IsAssignableFrom(each)).ToList();
+        var others = TypeCheck.SubtypesOf(type)
+            .Where(each => !declared.Exists(closed => closed.IsGenericType && closed.GetGenericTypeDefinition() == each));
+        return [.. declared.Union(others)];
+
+        Type Closed(Type each)
+        {
+            try
+            {
+                return each.IsGenericTypeDefinition ? each.MakeGenericType(type.GenericTypeArguments) : each;
+            }
+            // It has other type parameters.
+            catch (ArgumentException)
+            {
+                return each;
+            }
+        }
+    }
+
+    private static bool IsOfRuntime(Type type) =>
+        type.Assembly.GetName().Name?.Split('.') is ["System", ..] or ["FSharp", "Core"] or ["Microsoft", "Extensions", ..];
+
+    private static (string, string) Mutable(Type type, string path) => (path, $"has the type {Remedy.NameOf(type)}");
+
+    private static (string, string)? First(IEnumerable<(string, string)?> parts) => parts.FirstOrDefault(part => part is not null);
 }

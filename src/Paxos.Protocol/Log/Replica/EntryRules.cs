@@ -77,4 +77,7 @@ internal readonly record struct EntryRules(ulong Number)
 
     /// <summary>A snapshot may carry the <see cref="WatchHistory"/>. Releases without these rules could not read it.</summary>
     public bool SnapshotsCarryHistory => Number >= 13;
+
+    /// <summary>The declarations of an app's machine say whether a call that throws is undone. Its code does not matter.</summary>
+    public bool UndoIsDeclared => Number >= 14;
 }

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Akka.Event;
@@ -36,12 +38,14 @@ public sealed class StateOutsideSnapshotsSpec
         ["queued"] = () => new WithIterator(),
         ["dice"] = () => new WithRandom(),
         ["Aliased"] = () => new WithAlias(),
+        ["hash"] = () => new WithLostHash(),
+        ["behind"] = () => new WithInterface(new HashSet<int>()),
     };
 
     private static Dictionary<string, Func<Machine>> LegalMachines => new()
     {
         ["settings, a version, a logger and services"] = () => new Configured(new Meter(), NoLogger.Instance) { Limit = 1 },
-        ["a list that the app shares"] = () => new WithList(Shared),
+        ["a list that the app shares"] = () => new WithSharedList(Shared),
         ["a cached hash and an ignored cache"] = () => new Caching(),
         ["its own snapshots"] = () => new WithOwnSnapshots(),
         ["tables with the types of collections that commands change"] = () => new WithTables(),
@@ -93,11 +97,13 @@ public sealed class StateOutsideSnapshotsSpec
         }
     });
 
+    [NoUndo]
     private sealed class Moved() : StateMachine<int[], int[], int>([])
     {
         public override int Apply(int[] command, in Context context) => (State = [.. State, .. command]).Sum();
     }
 
+    [NoUndo]
     private abstract class Machine() : StateMachine<int, int, int>(0)
     {
         public override int Apply(int command, in Context context) => Run(command);
@@ -130,6 +136,15 @@ public sealed class StateOutsideSnapshotsSpec
     }
 
     private sealed class WithList(List<int> seen) : Machine
+    {
+        protected override int Run(int command)
+        {
+            seen.Add(command);
+            return 0;
+        }
+    }
+
+    private sealed class WithSharedList([NotState] List<int> seen) : Machine
     {
         protected override int Run(int command)
         {
@@ -247,13 +262,31 @@ public sealed class StateOutsideSnapshotsSpec
         }
     }
 
+    private sealed class WithLostHash : Machine, IHashedMachine
+    {
+        private ulong hash;
+
+        public ulong StateHash => hash;
+
+        protected override int Run(int command) => (int)(hash += (ulong)command);
+    }
+
+    private sealed class WithInterface(ISet<int> behind) : Machine
+    {
+        protected override int Run(int command) => behind.Add(command) ? 1 : 0;
+    }
+
     private sealed class WithTables : Machine
     {
+        [NotState]
         private static readonly int[] Steps = [1, 2];
+
+        [NotState]
         private readonly Dictionary<int, int> prices = new() { [1] = 2 };
 
         public int? Limit { get; set; }
 
+        [NotState]
         private List<int> Allowed { get; } = [1];
 
         protected override int Run(int command)
@@ -264,10 +297,10 @@ public sealed class StateOutsideSnapshotsSpec
         }
     }
 
-    private sealed class Configured(Meter meter, ILoggingAdapter log) : Machine, IVersionedMachine<int>
+    private sealed class Configured([NotState] Meter meter, ILoggingAdapter log) : Machine, IVersionedMachine<int>
     {
-        private static readonly int[] Steps = [1, 2];
-        private readonly Dictionary<int, int> prices = new() { [1] = 2 };
+        private static readonly ImmutableArray<int> Steps = [1, 2];
+        private readonly FrozenDictionary<int, int> prices = new Dictionary<int, int> { [1] = 2 }.ToFrozenDictionary();
         private readonly ILoggingAdapter logger = log;
         private bool isStrict;
 
@@ -289,16 +322,16 @@ public sealed class StateOutsideSnapshotsSpec
 
     private sealed class Caching : Machine, IHashedMachine
     {
-        private ulong sum;
+        private ulong? sum;
 
         [JsonIgnore]
         public Dictionary<int, int> Squares { get; } = [];
 
-        public ulong StateHash => sum;
+        public ulong StateHash => sum ??= (ulong)State;
 
         protected override int Run(int command)
         {
-            sum += (ulong)command;
+            sum = null;
             return Squares[command] = command * command;
         }
     }

@@ -174,7 +174,8 @@ public sealed class ComparedReplicasSpec
         }
     }
 
-    private sealed class Large(int own, Action onRead) : StateMachine<ImmutableArray<int>, int, int>([.. new int[30_000]]), IHashedMachine
+    private sealed class Large(int own, [NotState] Action onRead)
+        : StateMachine<ImmutableArray<int>, int, int>([.. new int[30_000]]), IHashedMachine
     {
         public ulong StateHash
         {

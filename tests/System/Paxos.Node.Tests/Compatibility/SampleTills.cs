@@ -7,7 +7,7 @@ namespace Paxos.Node.Tests.Compatibility;
 
 /// <summary>
 /// Machines whose commands can throw after they have changed the state and have notified. Log rules 13 undo some of these commands, and
-/// leave the changes of others.
+/// leave the changes of others, whatever the attributes say.
 /// </summary>
 internal static class SampleTills
 {
@@ -56,6 +56,7 @@ internal static class SampleTills
         public override string Query(Sale question) => string.Join(' ', State.Items);
     }
 
+    [NoUndo]
     private sealed class MutableTill() : Till<List<string>>([])
     {
         public override string Apply(Sale command, in Context context)
@@ -70,6 +71,7 @@ internal static class SampleTills
     }
 
     // Commands change the index in place.
+    [NoUndo]
     private sealed class IndexedTill() : Till<ImmutableList<string>>([])
     {
         private readonly SortedSet<string> index = new(StringComparer.Ordinal);
@@ -92,6 +94,7 @@ internal static class SampleTills
     }
 
     // Commands replace the index.
+    [NoUndo]
     private sealed class RebuiltTill() : Till<ImmutableList<string>>([])
     {
         private List<string> index = [];

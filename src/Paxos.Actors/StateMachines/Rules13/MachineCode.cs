@@ -4,11 +4,11 @@ using System.Runtime.CompilerServices;
 
 namespace Paxos.Actors.StateMachines;
 
-/// <summary>
-/// Finds the fields that some methods of a machine use and change, with the methods that they call. It reads their IL, because declarations
-/// do not tell a setting from a counter, or a lookup table from a set that grows.
-/// </summary>
-/// <remarks>It follows no delegate in a field, no interface of another object, and no reflection.</remarks>
+/// <summary>Reads IL to find the fields that some methods of a machine use and change, with the methods that they call.</summary>
+/// <remarks>
+/// It follows no delegate in a field, no interface of another object, and no reflection. Its answers depend on the compiler, so only
+/// <see cref="InferredUndo"/> may let them decide a result.
+/// </remarks>
 internal sealed class MachineCode
 {
 #pragma warning disable RS0030 // Apply may change state in the private methods of an app's machine.
@@ -29,7 +29,6 @@ internal sealed class MachineCode
     private readonly HashSet<Assembly> assemblies;
     private readonly HashSet<(Module, int)> used = [];
     private readonly HashSet<(Module, int)> assigned = [];
-    private readonly HashSet<(Module, int)> exposed = [];
     private readonly HashSet<Type> changed = [];
     private bool changesArrays;
 
@@ -53,11 +52,6 @@ internal sealed class MachineCode
 
     /// <summary>True if the code uses the field, and changes an object of a type that the field leads to.</summary>
     public bool ChangesContentOf(FieldInfo field) => Uses(field) && Mutability.PartsOf(field.FieldType).Any(Changes);
-
-    /// <summary>True for a collection that the code only reads, even if it changes others of that type.</summary>
-    /// <remarks>An optimized build may give another answer, so no command's effect may depend on it.</remarks>
-    public bool IsLookupTable(FieldInfo field) => (field.FieldType.IsArray || Mutability.IsCollection(field.FieldType))
-        && !exposed.Contains(KeyOf(field)) && !Mutability.PartsOf(field.FieldType).Skip(1).Any(Changes);
 
     private bool Changes(Type part) =>
         part.IsArray ? changesArrays
@@ -90,8 +84,6 @@ internal sealed class MachineCode
             if ((operand as FieldInfo ?? FieldOf(operand)) is { } field)
             {
                 used.Add(KeyOf(field));
-                if (!OperandUse.OnlyReads(instructions, at))
-                    exposed.Add(KeyOf(field));
                 var isWritten = code == OpCodes.Stfld || code == OpCodes.Stsfld
                     || ((code == OpCodes.Ldflda || code == OpCodes.Ldsflda) && OperandUse.Writes(instructions, at));
                 if (isWritten && !field.IsInitOnly)

@@ -7,19 +7,6 @@ namespace Paxos.Actors.StateMachines;
 /// <summary>Tells what a method does with the value that an IL instruction loads. It looks no further than the next branch.</summary>
 internal static class OperandUse
 {
-    private static readonly string[] Readers =
-        ["get_", "Contains", "Exists", "GetEnumerator", "GetValueOrDefault", "IndexOf", "TryGetValue"];
-
-    /// <summary>True if the loaded collection is only read. In doubt, it is false.</summary>
-    public static bool OnlyReads(Instructions method, int load) => TakerOf(method, load) is var (at, _) && method[at] switch
-    {
-        var (code, _) when code == OpCodes.Ldelema => !Writes(method, at),
-        (_, MethodInfo { DeclaringType: { } owner } callee) => !Mutability.IsOfApp(owner)
-            && (owner == typeof(Enumerable) || callee.ReturnType.Name == typeof(ReadOnlySpan<>).Name
-                || Readers.Any(name => callee.Name.StartsWith(name, StringComparison.Ordinal))),
-        var (code, _) => code == OpCodes.Ldlen || code.Name!.StartsWith("ldelem", StringComparison.Ordinal),
-    };
-
     /// <summary>True if the loaded address is written to, or is passed with <c>ref</c> or <c>out</c>. In doubt, it is false.</summary>
     public static bool Writes(Instructions method, int load, int above = 0) =>
         TakerOf(method, load, above) is var (at, later) && method[at] switch

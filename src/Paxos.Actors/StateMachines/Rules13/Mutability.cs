@@ -6,10 +6,7 @@ using Paxos.Actors.Registers;
 
 namespace Paxos.Actors.StateMachines;
 
-/// <summary>Tells whether the declared type of a machine's data offers a way to change that data in place.</summary>
-/// <remarks>
-/// Unlike <see cref="Immutability"/>, it trusts read-only interfaces, and reads no private field of .NET. So a runtime changes no answer.
-/// </remarks>
+/// <summary>Tells which types count as mutable under log rules 13. Later rules ask <see cref="Immutability"/>.</summary>
 internal static class Mutability
 {
     public static bool Holds(Type type) => PartsOf(type).Any(part =>
