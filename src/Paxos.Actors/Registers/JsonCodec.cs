@@ -37,19 +37,21 @@ public sealed class JsonCodec<T> : ICodec<T>
     internal JsonSerializerOptions Options => options == RegisterJson.Options ? RegisterJson.OptionsOf<T>() : options;
 
     /// <summary>Why some values of the type would not be read back whole, or null.</summary>
-    internal string? TypeProblem => new TypeCheck(options).Problem(typeof(T));
+    internal string? TypeProblem => TypeCheck.Loss(options, typeof(T));
 
     /// <summary>Like <see cref="TypeProblem"/>, but also finds the changes that <see cref="Encode(T)"/> accepts.</summary>
-    internal string? TypeChange => new TypeCheck(options, isStrict: true).Problem(typeof(T));
+    internal string? TypeChange => TypeCheck.Loss(options, typeof(T), isStrict: true);
 
     /// <summary>The members that JSON cannot read, each with its remedy. A value works as long as they are null.</summary>
-    internal IEnumerable<string> UnreadableMembers => new ReadCheck(options).Problems(typeof(T));
+    internal IEnumerable<string> UnreadableMembers => TypeCheck.Unreadable(options, typeof(T));
 
     /// <summary>True for a codec of a register without options of the app. It reads with <see cref="RegisterJson"/>.</summary>
     internal bool IsLenient => options == RegisterJson.Options || (IsExact && options == JsonSerializerOptions.Default);
 
     /// <summary>A codec with the same bytes that refuses any change of a value, and reads the names of enums.</summary>
     internal JsonCodec<T> InRegister => field ??= new(options) { IsExact = true, Reading = EnumNames.AddedTo(options) };
+
+    internal TypeModel Model => field ??= TypeModel.Of(options, typeof(T));
 
     private bool IsExact { get; init; }
 
@@ -71,11 +73,11 @@ public sealed class JsonCodec<T> : ICodec<T>
         {
             var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
             var copy = Deserialize(bytes);
-            string? change = null;
+            var change = onChange is null ? null : new ValueCheck(Model, isStrict: true).Problem(value, copy);
             // The strict check includes the other one, so a usual value needs only one pass.
-            if (onChange is not null && TryStrictly(() => ChangeOf(value, copy), out change) && change is null)
+            if (onChange is not null && change is null)
                 return bytes;
-            if (new ValueCheck(options).Problem(value, copy, typeof(T)) is { } loss)
+            if (new ValueCheck(Model).Problem(value, copy) is { } loss)
                 throw NotWhole(loss);
             if (change is not null)
                 onChange!(change);
@@ -84,7 +86,7 @@ public sealed class JsonCodec<T> : ICodec<T>
         // A getter of IPAddress throws SocketException.
         catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException or SocketException)
         {
-            throw NotWhole(TypeProblem ?? $"{e.Message} {Remedy.OwnCodec}", e);
+            throw NotWhole(TypeProblem ?? UnreadableMembers.FirstOrDefault() ?? $"{e.Message} {Remedy.OwnCodec}", e);
         }
     }
 
@@ -137,28 +139,21 @@ public sealed class JsonCodec<T> : ICodec<T>
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
         var isSample = onChange is not null && long.IsPow2(Interlocked.Increment(ref encoded));
-        if (isSample && TryStrictly(() => Comparers.FindLost(value, Decode(bytes), Remedy.NameOf(typeof(T))), out var path)
-            && path is not null)
-        {
-            onChange!(Remedy.OfComparer(path));
-        }
+        if (isSample && ChangeOfResult(value, bytes) is { } change)
+            onChange!(change);
         return bytes;
     }
 
-    private string? ChangeOf(T value, T? copy) => new ValueCheck(options, isStrict: true).Problem(value, copy, typeof(T));
-
-    // A strict check runs getters that JSON never calls. Their exceptions must not refuse a value.
-    private static bool TryStrictly(Func<string?> check, out string? change)
+    // The command is applied, so a failure can only become a warning.
+    private string? ChangeOfResult(T value, byte[] bytes)
     {
         try
         {
-            change = check();
-            return true;
+            return Comparers.FindLost(value, Decode(bytes), Remedy.NameOf(typeof(T))) is { } path ? Remedy.OfComparer(path) : null;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            change = null;
-            return false;
+            return e.Message;
         }
     }
 }

@@ -32,12 +32,12 @@ internal static class JsonUpdate
         using var baseline = JsonDocument.Parse(before, syntax);
         using var next = JsonDocument.Parse(updated, syntax);
         var expected = Rewrite(codec, updated);
-        var mapping = ValueMapping.Of(options, typeof(T), codec.IsLenient);
+        var model = TypeModel.Of(options, typeof(T));
         string? unknown = null;
         foreach (var keepsUnwritten in (bool[])[true, false])
         {
-            var merge = new JsonMerge(text, keepsUnwritten);
-            var merged = merge.Run(stored.RootElement, baseline.RootElement, next.RootElement, mapping);
+            var merge = new JsonMerge(text, keepsUnwritten, codec.IsLenient);
+            var merged = merge.Run(stored.RootElement, baseline.RootElement, next.RootElement, model);
             if (merge.Ambiguity is { } ambiguity)
                 throw Refuse<T>(old, ambiguity);
             // A getter that reads a clock or a counter makes each comparison fail.

@@ -22,6 +22,7 @@ internal static class Comparers
     /// <remarks>It reads only fields and finished collections. In a result, a getter or an iterator could change the machine.</remarks>
     public static string? FindLost(object? value, object? copy, string path, int depth = 0)
     {
+        (value, copy) = (value is IUnion union ? union.Value : value, copy is IUnion read ? read.Value : copy);
         if (value is null || copy is null || depth > MaxDepth)
             return null;
         var type = value.GetType();

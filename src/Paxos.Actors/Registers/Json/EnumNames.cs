@@ -16,7 +16,11 @@ internal sealed class EnumNames : JsonConverterFactory
     /// <summary>Returns options that also read names. Without them, an app could not drop its codec in a rolling deployment.</summary>
     /// <remarks>The app's own converters come first. A generated contract may have converters that the options do not show.</remarks>
     public static JsonSerializerOptions AddedTo(JsonSerializerOptions options) => Extended.GetValue(options, static own =>
-        own.TypeInfoResolver is DefaultJsonTypeInfoResolver ? new(own) { Converters = { Instance } } : own);
+        own.TypeInfoResolver is not DefaultJsonTypeInfoResolver resolver ? own : new(own)
+        {
+            Converters = { Instance },
+            TypeInfoResolver = resolver.WithAddedModifier(info => TypeModel.Classify(info, union => TypeModel.Of(own, union))),
+        });
 
     // A converter of the options would win over the enum's own.
     public override bool CanConvert(Type typeToConvert) =>

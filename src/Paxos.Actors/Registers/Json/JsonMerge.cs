@@ -2,6 +2,8 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Paxos.Actors.Registers;
 
@@ -11,7 +13,8 @@ namespace Paxos.Actors.Registers;
 /// </summary>
 /// <param name="text">The memory of all stored elements.</param>
 /// <param name="keepsUnwritten">False: drops what a setter or a converter may read, but does not write, such as a former name.</param>
-internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
+/// <param name="isLenient">True for the default codec of registers, which reads more than its options say.</param>
+internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, bool isLenient)
 {
     private const string MayHaveMoved = "in a value that the update may have moved";
 
@@ -31,10 +34,10 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
     /// <summary>If not null, the result must not be stored. It has the path of a property that the type lacks, and the reason.</summary>
     public string? Ambiguity { get; private set; }
 
-    public ReadOnlyMemory<byte> Run(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    public ReadOnlyMemory<byte> Run(JsonElement stored, JsonElement before, JsonElement after, TypeModel? model)
     {
         output.Write(text.Span[..StartOf(stored)]);
-        Merge(stored, before, after, mapping);
+        Merge(stored, before, after, model);
         output.Write(text.Span[EndOf(stored)..]);
         FindOverwritten();
         if (removed.Count > 0)
@@ -69,25 +72,58 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
 
     private static byte[] Label(JsonProperty property) => [(byte)'"', .. JsonMarshal.GetRawUtf8PropertyName(property), .. "\":"u8];
 
+    // Returns the model of the case or the derived type that a written value has.
+    private static TypeModel? Actual(JsonElement value, TypeModel? declared)
+    {
+        var reader = new Utf8JsonReader(Raw(value), new() { MaxDepth = declared?.Info.Options.MaxDepth ?? 0 });
+        var model = reader.Read() ? declared?.CaseOf(reader) : null;
+        return model?.Info.PolymorphismOptions is { } types && value.ValueKind == JsonValueKind.Object
+            && value.TryGetProperty(types.TypeDiscriminatorPropertyName, out var id)
+            && model.Subtypes.FirstOrDefault(each => $"{each.Id}" == id.ToString()).Type is { } derived ? model.Of(derived) : model;
+    }
+
+    private bool IgnoresCase(TypeModel? model) => isLenient || model?.IsLeaf != false || model.Info.Options.PropertyNameCaseInsensitive;
+
+    private JsonPropertyInfo? Property(TypeModel? model, string name) =>
+        model?.Find(name, IgnoresCase(model)) is >= 0 and int index ? model.Properties[index] : null;
+
+    // A list with a discriminator or a reference is an object, which has the items in "$values".
+    private TypeModel? Member(TypeModel? model, string name) => model?.Kind == TypeKind.Collection && name == "$values" ? model
+        : model?.Kind == TypeKind.Dictionary ? model.Item : model?.ValueOf(model.Find(name, IgnoresCase(model)));
+
+    // Returns what the type writes after it has read this JSON, or null if it cannot do that without the whole value.
+    private JsonElement? Rewrite(TypeModel? model, ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return model is not { IsLeaf: false } ? null : JsonSerializer.SerializeToElement(
+                isLenient ? RegisterJson.Read(json, model.Type) : JsonSerializer.Deserialize(json, model.Info), model.Info);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
     // Returns the name under which the type writes a stored property.
-    private static string WrittenName(JsonProperty stored, OrderedDictionary<string, JsonProperty> before, ValueMapping mapping)
+    private string WrittenName(JsonProperty stored, OrderedDictionary<string, JsonProperty> before, TypeModel? model)
     {
         var name = stored.Name;
         if (before.ContainsKey(name))
             return name;
-        if (!mapping.IsDictionary)
+        if (model?.Kind != TypeKind.Dictionary)
         {
-            return mapping.Property(name)?.Name
-                ?? before.Keys.FirstOrDefault(other => mapping.IgnoresCase && other.Equals(name, StringComparison.OrdinalIgnoreCase))
+            return Property(model, name)?.Name
+                ?? before.Keys.FirstOrDefault(other => IgnoresCase(model) && other.Equals(name, StringComparison.OrdinalIgnoreCase))
                 ?? name;
         }
         // A key can have several spellings, such as the number and the name of an enum's member.
-        return mapping.Rewrite([(byte)'{', .. Label(stored), .. Raw(stored.Value), (byte)'}']) is { ValueKind: JsonValueKind.Object } entry
+        return Rewrite(model, [(byte)'{', .. Label(stored), .. Raw(stored.Value), (byte)'}']) is { ValueKind: JsonValueKind.Object } entry
             ? entry.EnumerateObject().Select(property => property.Name).LastOrDefault(name)
             : name;
     }
 
-    private void Merge(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    private void Merge(JsonElement stored, JsonElement before, JsonElement after, TypeModel? model)
     {
         if (AreSame(stored, before))
         {
@@ -96,34 +132,34 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
             output.Write(Raw(after));
         }
         else if (!IsNested(stored) || stored.ValueKind != before.ValueKind || stored.ValueKind != after.ValueKind
-            || (mapping.Info is null && !keepsUnwritten))
+            || (model?.IsLeaf != false && !keepsUnwritten))
         {
             if (AreSame(before, after))
                 output.Write(Raw(stored));
             else
-                Replace(stored, before, after, mapping);
+                Replace(stored, before, after, model);
+        }
+        else if (Actual(before, model) is var actual && actual != Actual(after, model))
+        {
+            Doubt(UnknownIn(stored, before, model), "in a value whose type the update has changed");
+            Add(after);
         }
         else if (stored.ValueKind == JsonValueKind.Array)
         {
-            MergeList(stored, before, after, mapping);
-        }
-        else if (mapping.TypeOf(before) == mapping.TypeOf(after))
-        {
-            if (path.Count > 1 && !AreSame(before, after))
-                changed.Add(new Part(-1, [], PathTo("")[1..], stored, before, after, mapping));
-            MergeObject(stored, before, after, mapping.Derived(before));
+            MergeList(stored, before, after, actual);
         }
         else
         {
-            Doubt(UnknownIn(stored, before, mapping), "in a value whose type the update has changed");
-            Add(after);
+            if (path.Count > 1 && !AreSame(before, after))
+                changed.Add(new Part(-1, [], PathTo("")[1..], stored, before, after, model));
+            MergeObject(stored, before, after, actual);
         }
     }
 
-    private void MergeObject(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    private void MergeObject(JsonElement stored, JsonElement before, JsonElement after, TypeModel? model)
     {
         var (old, next) = (PropertiesOf(before), PropertiesOf(after));
-        var members = stored.EnumerateObject().Select(property => (Property: property, Name: WrittenName(property, old, mapping))).ToList();
+        var members = stored.EnumerateObject().Select(property => (Property: property, Name: WrittenName(property, old, model))).ToList();
         // The serializer reads the last of several values for one name.
         var last = new Dictionary<string, int>();
         for (var index = 0; index < members.Count; index++)
@@ -132,7 +168,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
         var parts = new List<Part>();
         foreach (var (index, (property, name)) in members.Index())
         {
-            var part = new Part(index, Label(property), $".{property.Name}", property.Value, null, null, mapping.Member(name));
+            var part = new Part(index, Label(property), $".{property.Name}", property.Value, null, null, Member(model, name));
             var (wasWritten, isWritten) = (old.TryGetValue(name, out var was), next.TryGetValue(name, out var now));
             if (wasWritten && isWritten && last[name] != index)
             {
@@ -148,12 +184,13 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
             {
                 OnRemoved(part with { Before = was.Value });
             }
-            else if (mapping.Property(name) is { } known && (known.Set is not null || known.AssociatedParameter is not null))
+            else if (Property(model, name) is { } known && (known.Set is not null || known.AssociatedParameter is not null))
             {
                 if (keepsUnwritten)
                     parts.Add(part);
             }
-            else if (!mapping.DropsUnknown)
+            // Only the type can ask to drop what it lacks. The default of the options does not count.
+            else if (model?.Info.UnmappedMemberHandling != JsonUnmappedMemberHandling.Skip)
             {
                 Unknown ??= PathTo(part.Step);
                 unknown.Add(name);
@@ -161,7 +198,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
             }
         }
         // The function may have chosen a default on purpose, and another release may have another one, or read a computed property.
-        var getsDefaults = mapping.IsObject && (path.Count == 1 || !AreSame(before, after));
+        var getsDefaults = model?.Kind == TypeKind.Object && (path.Count == 1 || !AreSame(before, after));
         foreach (var (name, property) in next.Where(each => !last.ContainsKey(each.Key)))
         {
             var hasTwin = unknown.TryGetValue(name, out var twin);
@@ -178,11 +215,11 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
     }
 
     // Items have no names. So an item keeps its stored text only if an equal item is in the new list.
-    private void MergeList(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    private void MergeList(JsonElement stored, JsonElement before, JsonElement after, TypeModel? model)
     {
         JsonElement[] items = [.. stored.EnumerateArray()], written = [.. before.EnumerateArray()], next = [.. after.EnumerateArray()];
         var writtenTexts = written.Select(Compact).ToHashSet();
-        var old = items.Select((item, index) => new Part(index, [], $"[{index}]", item, BeforeOf(index), null, mapping.Item)).ToArray();
+        var old = items.Select((item, index) => new Part(index, [], $"[{index}]", item, BeforeOf(index), null, model?.Item)).ToArray();
         var (sources, doubtful) = ListMatch.Of([.. old.Select(part => Compact(part.Before!.Value))], [.. next.Select(Compact)]);
         var left = old.Select(part => part.Index).Except(sources).ToHashSet();
         foreach (var equal in doubtful.Where(equal => equal.Any(index => !AreSame(items[index], items[equal[0]]))))
@@ -206,7 +243,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
 
         // A set or a constructor may change the order and the number of the items, so each is read by itself.
         JsonElement BeforeOf(int index) => index < written.Length && AreSame(items[index], written[index]) ? written[index]
-            : mapping.Item.Rewrite(Raw(items[index])) is { } alone && writtenTexts.Contains(Compact(alone)) ? alone
+            : Rewrite(model?.Item, Raw(items[index])) is { } alone && writtenTexts.Contains(Compact(alone)) ? alone
             : items.Length == written.Length ? written[index] : items[index];
     }
 
@@ -231,7 +268,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
             }
             path.Add(part.Step);
             if (part is { Before: { } before, After: { } after })
-                Merge(part.Stored, before, after, part.Mapping);
+                Merge(part.Stored, before, after, part.Model);
             else if (part.After is { } value)
                 Add(value);
             else
@@ -247,9 +284,9 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
         output.Write(Raw(value));
     }
 
-    private void Replace(JsonElement stored, JsonElement before, JsonElement after, ValueMapping mapping)
+    private void Replace(JsonElement stored, JsonElement before, JsonElement after, TypeModel? model)
     {
-        OnRemoved(new Part(-1, [], "", stored, before, null, mapping));
+        OnRemoved(new Part(-1, [], "", stored, before, null, model));
         Add(after);
     }
 
@@ -283,14 +320,14 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
             FindMoved(each);
     }
 
-    private string? UnknownIn(Part part) => UnknownIn(part.Stored, part.Before!.Value, part.Mapping, part.Step);
+    private string? UnknownIn(Part part) => UnknownIn(part.Stored, part.Before!.Value, part.Model, part.Step);
 
-    private string? UnknownIn(JsonElement stored, JsonElement before, ValueMapping mapping, string step = "")
+    private string? UnknownIn(JsonElement stored, JsonElement before, TypeModel? model, string step = "")
     {
         if (!IsNested(stored))
             return null;
-        var unchanged = new JsonMerge(text, keepsUnwritten);
-        unchanged.Merge(stored, before, before, mapping);
+        var unchanged = new JsonMerge(text, keepsUnwritten, isLenient);
+        unchanged.Merge(stored, before, before, model);
         return unchanged.Unknown is { } inner ? PathTo(step) + inner[1..] : null;
     }
 
@@ -309,5 +346,5 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten)
     /// <param name="Step">Its part of a path.</param>
     /// <param name="After">Null: the stored text stays.</param>
     private readonly record struct Part(
-        int Index, byte[] Label, string Step, JsonElement Stored, JsonElement? Before, JsonElement? After, ValueMapping Mapping);
+        int Index, byte[] Label, string Step, JsonElement Stored, JsonElement? Before, JsonElement? After, TypeModel? Model);
 }

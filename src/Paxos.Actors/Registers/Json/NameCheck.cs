@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Paxos.Actors.Registers;
 
@@ -23,12 +22,12 @@ internal ref struct NameCheck(ReadOnlySpan<byte> text, bool ignoresCase)
     private List<ulong>? keys;
 
     /// <summary>Returns the text for the serializer. It is valid until <see cref="Dispose"/>.</summary>
-    public ReadOnlySpan<byte> Check(JsonShape shape)
+    public ReadOnlySpan<byte> Check(TypeModel model)
     {
-        if (shape.Info.Kind == JsonTypeInfoKind.None)
+        if (model.IsLeaf)
             return json;
         var reader = new Utf8JsonReader(json, new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
-        CheckNext(ref reader, shape);
+        CheckNext(ref reader, model);
         return respelled is null ? json : respelled.AsSpan(0, json.Length);
     }
 
@@ -39,26 +38,27 @@ internal ref struct NameCheck(ReadOnlySpan<byte> text, bool ignoresCase)
     }
 
     // Returns false at the end of a list. The serializer reports a value of the wrong kind.
-    private bool CheckNext(scoped ref Utf8JsonReader reader, JsonShape? shape)
+    private bool CheckNext(scoped ref Utf8JsonReader reader, TypeModel? model)
     {
         reader.Read();
-        switch (reader.TokenType, shape?.Info.Kind)
+        model = reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray ? model?.Content.CaseOf(reader) : null;
+        switch (reader.TokenType, model?.Kind)
         {
             case (JsonTokenType.EndArray, _):
                 return false;
-            case (JsonTokenType.StartObject, JsonTypeInfoKind.Object):
-                CheckObject(ref reader, shape!);
+            case (JsonTokenType.StartObject, TypeKind.Object):
+                CheckObject(ref reader, model!);
                 break;
-            case (JsonTokenType.StartObject, JsonTypeInfoKind.Dictionary):
-                CheckDictionary(ref reader, shape!);
+            case (JsonTokenType.StartObject, TypeKind.Dictionary):
+                CheckDictionary(ref reader, model!);
                 break;
             // A polymorphic list is an object with a discriminator and "$values".
-            case (JsonTokenType.StartObject, JsonTypeInfoKind.Enumerable):
+            case (JsonTokenType.StartObject, TypeKind.Collection):
                 while (NextName(ref reader))
-                    CheckNext(ref reader, shape);
+                    CheckNext(ref reader, model);
                 break;
-            case (JsonTokenType.StartArray, JsonTypeInfoKind.Enumerable):
-                while (CheckNext(ref reader, shape!.Item))
+            case (JsonTokenType.StartArray, TypeKind.Collection):
+                while (CheckNext(ref reader, model!.Item))
                     continue;
                 break;
             default:
@@ -68,20 +68,20 @@ internal ref struct NameCheck(ReadOnlySpan<byte> text, bool ignoresCase)
         return true;
     }
 
-    private void CheckObject(scoped ref Utf8JsonReader reader, JsonShape declared)
+    private void CheckObject(scoped ref Utf8JsonReader reader, TypeModel declared)
     {
         Span<char> buffer = stackalloc char[UsualNameLength];
         var discriminator = declared.Info.PolymorphismOptions?.TypeDiscriminatorPropertyName;
-        var (shape, discriminatorAt) = discriminator is null ? (declared, -1) : SubtypeOf(reader, declared, discriminator, buffer);
-        Span<bool> seen = stackalloc bool[shape.Properties.Length];
-        Span<bool> exact = stackalloc bool[shape.HasExtensionData ? shape.Properties.Length : 0];
-        if (shape.HasExtensionData)
-            MarkExactNames(reader, shape, exact, buffer);
+        var (model, discriminatorAt) = discriminator is null ? (declared, -1) : SubtypeOf(reader, declared, discriminator, buffer);
+        Span<bool> seen = stackalloc bool[model.Properties.Length];
+        Span<bool> exact = stackalloc bool[model.HasExtensionData ? model.Properties.Length : 0];
+        if (model.HasExtensionData)
+            MarkExactNames(reader, model, exact, buffer);
         var unknown = default(Utf8JsonReader);
         while (NextName(ref reader))
         {
             var name = NameOf(reader, buffer);
-            var index = shape.Find(name);
+            var index = model.Find(name);
             if (reader.TokenStartIndex == discriminatorAt)
             {
                 // The serializer takes this name only as it is declared.
@@ -90,51 +90,52 @@ internal ref struct NameCheck(ReadOnlySpan<byte> text, bool ignoresCase)
                 CheckNext(ref reader, null);
                 continue;
             }
-            if (index == JsonShape.Unknown)
+            if (index == TypeModel.Unknown)
             {
-                index = shape.FindSimilar(name);
+                index = model.Find(name, ignoresCase: true);
                 // Extension data may hold another spelling of a property, and the codec writes both.
-                if (shape.HasExtensionData && (index < 0 || exact[index]))
-                    index = JsonShape.Unknown;
-                else if (index == JsonShape.Ambiguous)
-                    throw Refusal(reader, $"fits several properties of {Remedy.NameOf(shape.Info.Type)}. Write it in the case of one.");
+                if (model.HasExtensionData && (index < 0 || exact[index]))
+                    index = TypeModel.Unknown;
+                else if (index == TypeModel.Ambiguous)
+                    throw Refusal(reader, $"fits several properties of {Remedy.NameOf(model.Type)}. Write it in the case of one.");
                 else if (index >= 0 && !ignoresCase)
-                    Respell(reader, shape.Properties[index].Name);
+                    Respell(reader, model.Properties[index].Name);
             }
-            if (index >= 0 ? seen[index] : !shape.HasExtensionData && name.Equals(discriminator, StringComparison.OrdinalIgnoreCase))
+            if (index >= 0 ? seen[index] : !model.HasExtensionData && name.Equals(discriminator, StringComparison.OrdinalIgnoreCase))
                 throw Refusal(reader, "occurs twice in its object, perhaps in another letter case. Remove one of them.");
-            foreach (var field in index < 0 ? shape.SkippedFields : [])
+            foreach (var field in index < 0 && !model.HasExtensionData ? model.Members : [])
             {
-                if (name.Equals(field.Name, StringComparison.OrdinalIgnoreCase))
-                    throw new JsonException(Remedy.Of(field, $"{Remedy.NameOf(shape.Info.Type)}.{field.Name}"));
+                if (field is { IsField: true, IsPublic: true, Json: null } && name.Equals(field.Name, StringComparison.OrdinalIgnoreCase))
+                    throw new JsonException(Remedy.Of(field, $"{Remedy.NameOf(model.Type)}.{field.Name}"));
             }
             if (index >= 0)
                 seen[index] = true;
             else if (unknown.TokenType == JsonTokenType.None)
                 unknown = reader;
-            CheckNext(ref reader, index >= 0 ? shape.ValueOf(index) : null);
+            CheckNext(ref reader, model.ValueOf(index));
         }
-        foreach (var index in unknown.TokenType == JsonTokenType.None ? [] : shape.Required)
+        foreach (var index in unknown.TokenType == JsonTokenType.None ? [] : model.Required)
         {
             if (!seen[index])
             {
                 throw Refusal(
                     unknown,
-                    $"is unknown to {Remedy.NameOf(shape.Info.Type)}, and '{shape.Properties[index].Name}' is missing. Correct the name, "
+                    $"is unknown to {Remedy.NameOf(model.Type)}, and '{model.Properties[index].Name}' is missing. Correct the name, "
                     + "add the missing property, or give its parameter a default.");
             }
         }
     }
 
-    private void CheckDictionary(scoped ref Utf8JsonReader reader, JsonShape shape)
+    private void CheckDictionary(scoped ref Utf8JsonReader reader, TypeModel model)
     {
         Span<char> buffer = stackalloc char[UsualNameLength];
         var (start, first) = (reader.TokenStartIndex, (keys ??= []).Count);
+        var enumKeys = model.Info.KeyType!.IsEnum ? model.Of(model.Info.KeyType).Info.Converter as EnumNames.IKeys : null;
         while (NextName(ref reader))
         {
             var key = NameOf(reader, buffer);
-            keys.Add(shape.EnumKeys?.NumberOfKey(reader) ?? HashOf(key));
-            CheckNext(ref reader, shape.Item);
+            keys.Add(enumKeys?.NumberOfKey(reader) ?? HashOf(key));
+            CheckNext(ref reader, model.Item);
         }
         var own = CollectionsMarshal.AsSpan(keys)[first..];
         own.Sort();
@@ -147,8 +148,8 @@ internal ref struct NameCheck(ReadOnlySpan<byte> text, bool ignoresCase)
     }
 
     // Also returns the position of the discriminator, or -1. Its exact name wins, because a property may have a similar one.
-    private readonly (JsonShape, long) SubtypeOf(
-        scoped Utf8JsonReader reader, JsonShape declared, string discriminator, scoped Span<char> buffer)
+    private readonly (TypeModel, long) SubtypeOf(
+        scoped Utf8JsonReader reader, TypeModel declared, string discriminator, scoped Span<char> buffer)
     {
         var (found, at, isExact) = (declared, -1L, false);
         for (; !isExact && NextName(ref reader); reader.Skip())
@@ -165,18 +166,18 @@ internal ref struct NameCheck(ReadOnlySpan<byte> text, bool ignoresCase)
                     ? reader.TryGetInt32(out var number) && id is int wanted && number == wanted
                     : reader.TokenType == JsonTokenType.String && id is string word && NameOf(reader, buffer).SequenceEqual(word))
                 {
-                    found = subtype;
+                    found = declared.Of(subtype);
                 }
             }
         }
         return (found, at);
     }
 
-    private readonly void MarkExactNames(scoped Utf8JsonReader reader, JsonShape shape, scoped Span<bool> exact, scoped Span<char> buffer)
+    private readonly void MarkExactNames(scoped Utf8JsonReader reader, TypeModel model, scoped Span<bool> exact, scoped Span<char> buffer)
     {
         for (; NextName(ref reader); reader.Skip())
         {
-            if (shape.Find(NameOf(reader, buffer)) is >= 0 and var index)
+            if (model.Find(NameOf(reader, buffer)) is >= 0 and var index)
                 exact[index] = true;
         }
     }

@@ -11,7 +11,7 @@ internal static class RegisterJson
     /// <summary>The options that write a value, and describe its type. They take only exact names, so every type is valid.</summary>
     public static readonly JsonSerializerOptions Options = new()
     {
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(info => TypeModel.Classify(info, Plain)),
         ReadCommentHandling = JsonCommentHandling.Skip,
         AllowTrailingCommas = true,
         AllowOutOfOrderMetadataProperties = true,
@@ -28,22 +28,32 @@ internal static class RegisterJson
 
     private static readonly JsonSerializerOptions AnyCase = new(ExactCase) { PropertyNameCaseInsensitive = true };
 
+    private static readonly JsonSerializerOptions PlainAnyCase = new(JsonSerializerOptions.Default) { PropertyNameCaseInsensitive = true };
+
     static RegisterJson()
     {
         Options.MakeReadOnly();
         ExactCase.MakeReadOnly();
         AnyCase.MakeReadOnly();
+        PlainAnyCase.MakeReadOnly();
     }
 
     /// <summary>Returns the options that read this type. They write the same bytes as <see cref="Options"/>.</summary>
-    public static JsonSerializerOptions OptionsOf<T>() => Cache<T>.Reading;
+    public static JsonSerializerOptions OptionsOf<T>() => OptionsOf(Cache<T>.Model);
 
     /// <exception cref="JsonException">The text is not JSON, does not fit the type, or has more than one meaning.</exception>
     public static T Read<T>(ReadOnlyMemory<byte> bytes)
     {
-        var shape = Cache<T>.Shape;
-        using var names = new NameCheck(ToUtf8(bytes).Span, Cache<T>.Reading.PropertyNameCaseInsensitive);
-        return JsonSerializer.Deserialize<T>(names.Check(shape), Cache<T>.Reading)!;
+        using var names = new NameCheck(ToUtf8(bytes).Span, !Cache<T>.Model.NeedsExactCase);
+        return JsonSerializer.Deserialize<T>(names.Check(Cache<T>.Model), OptionsOf<T>())!;
+    }
+
+    /// <inheritdoc cref="Read{T}"/>
+    public static object? Read(ReadOnlySpan<byte> json, Type type)
+    {
+        var model = TypeModel.Of(Options, type);
+        using var names = new NameCheck(json, !model.NeedsExactCase);
+        return JsonSerializer.Deserialize(names.Check(model), type, OptionsOf(model));
     }
 
     /// <summary>Returns the text as UTF-8 without a byte order mark. Windows PowerShell saves files as UTF-16.</summary>
@@ -55,11 +65,14 @@ internal static class RegisterJson
         return Encoding.UTF8.GetBytes(reader.ReadToEnd());
     }
 
-    // These are properties, so that an invalid type fails with the serializer's own exception.
+    private static JsonSerializerOptions OptionsOf(TypeModel model) => model.NeedsExactCase ? ExactCase : AnyCase;
+
+    private static TypeModel Plain(Type union) =>
+        TypeModel.Of(JsonSerializerOptions.Default, union) is { NeedsExactCase: true } exact ? exact : TypeModel.Of(PlainAnyCase, union);
+
+    // This is a property, so that an invalid type fails with the serializer's own exception.
     private static class Cache<T>
     {
-        public static JsonShape Shape => field ??= JsonShape.Of(typeof(T));
-
-        public static JsonSerializerOptions Reading => field ??= Shape.NeedsExactCase([]) ? ExactCase : AnyCase;
+        public static TypeModel Model => field ??= TypeModel.Of(Options, typeof(T));
     }
 }

@@ -12,6 +12,11 @@ internal static class Remedy
 {
     public const string OwnCodec = "Change the type, or pass a codec of your own (ICodec, or JsonCodec with other options).";
 
+    public const string OneConstructor = "one public constructor, or mark one with [JsonConstructor].";
+
+    public const string OfUnion = "If several cases of a union are objects, give it [JsonUnion(TypeClassifier = "
+        + "typeof(JsonUnionTypeStructuralClassifier))]. Wrap other cases that look alike in JSON in records.";
+
     private const string OrIgnore = "If the member need not be stored, mark it with [JsonIgnore].";
 
     public static string Of(StateMember member, string path) => member switch
@@ -31,6 +36,8 @@ internal static class Remedy
     public static string OfSubtype(Type declared, Type derived, string path) =>
         $"JSON loses that {path} is a {NameOf(derived)}, because it is declared as {NameOf(declared)}. Mark {NameOf(declared)} with "
         + $"[JsonDerivedType(typeof({NameOf(derived)}), \"{NameOf(derived)}\")].";
+
+    public static string OfCase(Type union) => $"The JSON does not select the right case of the union {NameOf(union)}. {OfUnion}";
 
     public static string OfObject(string path) =>
         $"JSON reads {path} back as a JsonElement, because it is declared as object. Declare it with its own type, with a base type that "

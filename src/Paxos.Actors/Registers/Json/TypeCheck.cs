@@ -1,77 +1,110 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Paxos.Actors.Registers;
 
-/// <summary>Finds a part of a type that JSON would lose, without having a value of it.</summary>
-/// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>
-internal sealed class TypeCheck(JsonSerializerOptions options, bool isStrict = false)
+/// <summary>Finds the parts of a type that JSON would lose or cannot read, without having a value of it. Each has its remedy.</summary>
+internal static class TypeCheck
 {
-    private readonly HashSet<Type> seen = [];
+    private static readonly string[] Samples = ["0", "\"0\"", "true", "[]", "{}"];
 
-    /// <summary>Returns the first loss with its remedy, or null.</summary>
-    public string? Problem(Type type) => Problem(type, Remedy.NameOf(type));
+    /// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>
+    public static string? Loss(JsonSerializerOptions options, Type type, bool isStrict = false) =>
+        Find(options, type, "write", (model, path, _) => LossOf(model, path, isStrict)).FirstOrDefault();
 
-    private string? Problem(Type declared, string path)
+    public static List<string> Unreadable(JsonSerializerOptions options, Type type) => Find(options, type, "read", (model, path, isNew) =>
+        isNew && RemedyFor(model) is { } remedy
+            ? $"JSON cannot read {path}, because it cannot create the type {Remedy.NameOf(model.Type)}. {remedy}"
+            : null);
+
+    // The last argument of the check is false if JSON fills an existing instance.
+    private static List<string> Find(JsonSerializerOptions options, Type root, string verb, Func<TypeModel, string, bool, string?> check)
     {
-        var type = Nullable.GetUnderlyingType(declared) ?? declared;
-        if (!seen.Add(type))
-            return null;
-        JsonTypeInfo info;
+        var seen = new HashSet<(Type, bool)>();
+        return Visit(root, Remedy.NameOf(root));
+
+        List<string> Visit(Type type, string path, bool isNew = true)
+        {
+            try
+            {
+                var model = TypeModel.Of(options, type);
+                return !seen.Add((model.Type, isNew)) ? [] : check(model, path, isNew) is { } problem ? [problem] :
+                [
+                    .. model.Item is { } item ? Visit(item.Type, $"{path}[…]") : [],
+                    .. model.Subtypes.SelectMany(subtype => Visit(subtype.Type, Remedy.NameOf(subtype.Type))),
+                    .. MembersOf(model).Where(member => member is { IsRead: true, Json.CustomConverter: null }).SelectMany(member => Visit(
+                        member.Type, $"{path}.{member.Name}", member.Json!.ObjectCreationHandling != JsonObjectCreationHandling.Populate)),
+                ];
+            }
+            catch (Exception e) when (e is NotSupportedException or InvalidOperationException or ArgumentException)
+            {
+                return [$"JSON cannot {verb} {path}: {e.Message} {Remedy.OwnCodec}"];
+            }
+        }
+    }
+
+    private static IEnumerable<StateMember> MembersOf(TypeModel model) =>
+        model.IsAbstract ? [] : model.Members.Where(member => member.Json?.IsExtensionData != true);
+
+    private static string? LossOf(TypeModel model, string path, bool isStrict) => model.Kind switch
+    {
+        TypeKind.Scalar when isStrict && model.Type == typeof(object) => Remedy.OfObject(path),
+        _ when model.IsLeaf || model.Kind == TypeKind.Union => null,
+        TypeKind.Object when isStrict && Remedy.IsOpaque(model.Type) => Remedy.OfOpaque(path),
+        TypeKind.Object when Remedy.OfLibraryType(model.Type, path) is { } advice => advice,
+        TypeKind.Object when !model.Type.IsSealed && SubtypesOf(model.Type).Except(
+            model.Subtypes.Where(each => each.Id is not null || model.IsClassified).Select(each => each.Type)).FirstOrDefault() is { } lost
+            => Remedy.OfSubtype(model.Type, lost, path),
+        TypeKind.Object when model.IsAbstract => null,
+        TypeKind.Object when model.Info is { CreateObject: null, ConstructorAttributeProvider: null } =>
+            $"JSON cannot create {path}. Give {Remedy.NameOf(model.Type)} {Remedy.OneConstructor} {Remedy.OwnCodec}",
+        TypeKind.Dictionary when isStrict && !model.Of(model.Info.KeyType!).IsLeaf =>
+            $"JSON cannot write the keys of {path}. Use strings, numbers, enums or Guids as keys.",
+        not TypeKind.Object when model.Type.Name.Contains("Stack", StringComparison.Ordinal) =>
+            $"JSON reverses {path}, because it is a stack. Use a list.",
+        _ => MembersOf(model)
+            .Where(each => !each.IsRead && (IsLost(each, model.Info) || (isStrict && each.IsStored && !Immutability.Holds(each.Type))))
+            .Concat(isStrict ? StateMember.HiddenIn(model.Info) : [])
+            .Select(member => Remedy.Of(member, $"{path}.{member.Name}")).FirstOrDefault(),
+    };
+
+    // Returns null if JSON can create the type. It asks the serializer, and lists no types.
+    private static string? RemedyFor(TypeModel model) => model.Kind switch
+    {
+        TypeKind.Union when model.Info.TypeClassifier is null && IsAmbiguous(model) => Remedy.OfUnion,
+        _ when model.IsAbstract => null,
+        TypeKind.Collection when Read("[]", model) is NotSupportedException =>
+            "Use an array, List, HashSet, ImmutableList or ImmutableHashSet.",
+        TypeKind.Dictionary when Read("{}", model) is NotSupportedException => "Use a Dictionary or an ImmutableDictionary.",
+        TypeKind.Dictionary when Read("""{"0":null}""", model) is NotSupportedException =>
+            "Use strings, numbers, enums or Guids as its keys.",
+        TypeKind.Scalar when Read("0", model) is NotSupportedException => Remedy.OwnCodec,
+        _ when model.Kind != TypeKind.Object || model.Info.CreateObject is not null => null,
+        _ when model.Type.IsAbstract => "Declare its subtypes with [JsonDerivedType].",
+        _ when model.Info.ConstructorAttributeProvider is ConstructorInfo constructor => constructor.GetParameters()
+            .Where(parameter => !model.Info.Properties.Any(property => property.AssociatedParameter?.Position == parameter.Position))
+            .Select(unbound => $"Give its constructor's parameter '{unbound.Name}' the name and the type of a property.").FirstOrDefault(),
+        _ => $"Give it {Remedy.OneConstructor}",
+    };
+
+    private static bool IsAmbiguous(TypeModel union) => union.Subtypes.Select(each => union.Of(each.Type)).ToList() is var cases
+        && (cases.DistinctBy(each => each.Token).Count() < cases.Count
+            || Samples.Any(sample => Read(sample, union) is JsonException && cases.Any(each => Read(sample, each) is null)));
+
+    // Returns the exception with which the type refuses the sample, or null.
+    private static Exception? Read(string sample, TypeModel model)
+    {
         try
         {
-            info = options.GetTypeInfo(type);
-        }
-        catch (Exception e) when (e is NotSupportedException or InvalidOperationException or ArgumentException)
-        {
-            return $"JSON cannot write {path}: {e.Message} {Remedy.OwnCodec}";
-        }
-        return info.Kind switch
-        {
-            JsonTypeInfoKind.None => isStrict && type == typeof(object) && IsBuiltIn(info) ? Remedy.OfObject(path) : null,
-            JsonTypeInfoKind.Object when isStrict && Remedy.IsOpaque(type) => Remedy.OfOpaque(path),
-            JsonTypeInfoKind.Object => Remedy.OfLibraryType(type, path) ?? OfSubtypes(info, path) ?? OfObject(info, path),
-            JsonTypeInfoKind.Dictionary when isStrict && options.GetTypeInfo(info.KeyType!).Kind != JsonTypeInfoKind.None =>
-                $"JSON cannot write the keys of {path}. Use strings, numbers, enums or Guids as keys.",
-            _ when type.Name.Contains("Stack", StringComparison.Ordinal) => $"JSON reverses {path}, because it is a stack. Use a list.",
-            _ => Problem(info.ElementType!, $"{path}[…]") ?? OfMembers(info, path),
-        };
-    }
-
-    public static bool IsBuiltIn(JsonTypeInfo info) => info.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
-
-    private string? OfSubtypes(JsonTypeInfo info, string path)
-    {
-        var named = info.PolymorphismOptions?.DerivedTypes.Where(each => each.TypeDiscriminator is not null).Select(each => each.DerivedType).ToList() ?? [];
-        if (!info.Type.IsSealed && SubtypesOf(info.Type).FirstOrDefault(derived => !named.Contains(derived)) is { } lost)
-            return Remedy.OfSubtype(info.Type, lost, path);
-        return named.Where(derived => derived != info.Type).Select(derived => Problem(derived, Remedy.NameOf(derived))).FirstOrDefault(problem => problem is not null);
-    }
-
-    private string? OfObject(JsonTypeInfo info, string path)
-    {
-        if (info.Type.IsAbstract && info.PolymorphismOptions is not null)
+            JsonSerializer.Deserialize(sample, model.Info);
             return null;
-        return info is { CreateObject: null, ConstructorAttributeProvider: null }
-            ? $"JSON cannot create {path}. Give {Remedy.NameOf(info.Type)} one public constructor, or mark one with [JsonConstructor]. {Remedy.OwnCodec}"
-            : OfMembers(info, path);
-    }
-
-    private string? OfMembers(JsonTypeInfo info, string path)
-    {
-        foreach (var member in StateMember.Of(info).Where(member => member.Json?.IsExtensionData != true))
-        {
-            var problem = member.IsRead ? (member.Json!.CustomConverter is null ? Problem(member.Type, $"{path}.{member.Name}") : null)
-                : IsLost(member, info) || (isStrict && member.IsStored && !Immutability.Holds(member.Type))
-                    ? Remedy.Of(member, $"{path}.{member.Name}")
-                : null;
-            if (problem is not null)
-                return problem;
         }
-        return isStrict && StateMember.HiddenIn(info) is [var hidden, ..]
-            ? Remedy.Of(hidden, $"{path}.{hidden.Name}")
-            : null;
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return e;
+        }
     }
 
     // A member without a setter is a constant, or follows from the constructor's arguments, if JSON calls the only constructor. A

@@ -25,7 +25,7 @@ internal static class UnsetProperties
     private static void Guard(JsonTypeInfo info, JsonPropertyInfo property, StateMember member)
     {
         var get = property.Get!;
-        if (property.CustomConverter is null && new ReadCheck(RegisterJson.Options).Problems(member.Type).Any())
+        if (property.CustomConverter is null && TypeCheck.Unreadable(RegisterJson.Options, member.Type).Count > 0)
             property = AsElement(info, property);
         // A later setter or the app's callback may still produce the value.
         var (differing, onDeserialized) = (new ConditionalWeakTable<object, object?>(), info.OnDeserialized);

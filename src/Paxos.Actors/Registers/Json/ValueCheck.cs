@@ -1,15 +1,16 @@
 using System.Collections;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Paxos.Actors.Registers;
 
 /// <summary>Compares a value with the copy that JSON has made of it. Types with a converter are trusted, except strings.</summary>
 /// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>
-internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = false)
+internal sealed class ValueCheck(TypeModel root, bool isStrict = false)
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> WithFields = [];
+
+    private readonly JsonSerializerOptions options = root.Info.Options;
 
     // Values may refer to themselves if the options allow it.
     private readonly HashSet<object> open = new(ReferenceEqualityComparer.Instance);
@@ -17,7 +18,7 @@ internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = 
     private HashSet<object>? visited;
 
     /// <summary>Returns the first loss with its remedy, or null.</summary>
-    public string? Problem(object? value, object? copy, Type declared) => Compare(value, copy, declared)?.Invoke(Remedy.NameOf(declared));
+    public string? Problem(object? value, object? copy) => Compare(value, copy, root.Type)?.Invoke(Remedy.NameOf(root.Type));
 
     // Returns a function of the path, so that a value without a loss builds no text.
     private Func<string, string>? Compare(object? value, object? copy, Type declared)
@@ -32,39 +33,45 @@ internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = 
         // JSON writes such a member by its actual type, and the app reads it from a JsonElement.
         if (declared == typeof(object) && copy is JsonElement)
             return value is JsonElement ? null : CompareAlone(value, type, isLenient: true);
-        var info = options.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
-        if (info.Kind == JsonTypeInfoKind.None || !open.Add(value))
+        var model = root.Of(declared);
+        if (model.IsLeaf || !open.Add(value))
             return null;
-        var loss = isStrict && ChangeOf(value, copy, info) is { } change ? change
-            : info.Kind != JsonTypeInfoKind.Object ? CompareItems(value, copy, info) ?? CompareMembers(value, copy, info)
+        var loss = model.Kind == TypeKind.Union ? CompareCases(model.Info.UnionDeconstructor!(value), model.Info.UnionDeconstructor(copy))
+            : isStrict && ChangeOf(value, copy, model) is { } change ? change
+            : model.Kind != TypeKind.Object ? CompareItems(value, copy, model) ?? CompareMembers(value, copy, model)
             : type != copy.GetType() ? path => Remedy.OfSubtype(declared, type, path)
-            : CompareMembers(value, copy, options.GetTypeInfo(type));
+            : CompareMembers(value, copy, type == model.Type ? model : root.Of(type));
         open.Remove(value);
         return loss;
+
+        Func<string, string>? CompareCases((Type? Case, object? Value) own, (Type? Case, object? Value) other) =>
+            own.Value is not null && own.Case != other.Case
+                ? path => $"JSON changes {path}. {Remedy.OfCase(type)}"
+                : Compare(own.Value, other.Value, own.Case!);
     }
 
     // Finds the changes that no comparison of members or items shows.
-    private Func<string, string>? ChangeOf(object value, object copy, JsonTypeInfo info)
+    private Func<string, string>? ChangeOf(object value, object copy, TypeModel model)
     {
-        if (info.Kind == JsonTypeInfoKind.Object)
+        if (model.Kind == TypeKind.Object)
         {
             var isShared = options.ReferenceHandler is null && !(visited ??= new(ReferenceEqualityComparer.Instance)).Add(value);
-            return Remedy.IsOpaque(info.Type) ? Remedy.OfOpaque
+            return Remedy.IsOpaque(model.Type) ? Remedy.OfOpaque
                 : isShared && StateMember.DataFields(value.GetType()).Any(field => !field.IsInitOnly) ? Remedy.OfShared
                 : null;
         }
         if (!Comparers.AreSame(value, copy))
             return Remedy.OfComparer;
-        if (info.Type.Name == typeof(ICollection<>).Name && value.GetType().GetInterface(typeof(ISet<>).Name) is not null)
+        if (model.Type.Name == typeof(ICollection<>).Name && value.GetType().GetInterface(typeof(ISet<>).Name) is not null)
             return Remedy.OfSet;
         return (value, copy) is (IDictionary own, IDictionary other) && !own.Keys.OfType<string>().All(other.Contains)
             ? path => Remedy.OfChange($"a key of {path}")
             : null;
     }
 
-    private Func<string, string>? CompareMembers(object value, object copy, JsonTypeInfo info)
+    private Func<string, string>? CompareMembers(object value, object copy, TypeModel model)
     {
-        foreach (var member in StateMember.Of(info))
+        foreach (var member in model.Members)
         {
             var own = member.Read(value);
             var other = member.Read(copy);
@@ -81,7 +88,7 @@ internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = 
             }
         }
         // The getters have run by now, and have filled the caches of both.
-        foreach (var field in isStrict ? StateMember.HiddenIn(info) : [])
+        foreach (var field in isStrict ? StateMember.HiddenIn(model.Info) : [])
         {
             if (!HaveSameFields(field.Read(value), field.Read(copy)))
                 return path => Remedy.Of(field, $"{path}.{field.Name}");
@@ -89,27 +96,28 @@ internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = 
         return null;
     }
 
-    private Func<string, string>? CompareItems(object value, object copy, JsonTypeInfo info)
+    private Func<string, string>? CompareItems(object value, object copy, TypeModel model)
     {
         if (value is not IEnumerable items || copy is not IEnumerable others)
             return null;
         // The order of a set or a dictionary may change. So each item is compared with a copy of its own.
-        if (info.Kind == JsonTypeInfoKind.Dictionary || !IsOrdered(value))
+        if (model.Kind == TypeKind.Dictionary || !IsOrdered(value))
         {
             if (items.Cast<object?>().Count() != others.Cast<object?>().Count())
                 return Remedy.OfChange;
-            var values = value is IDictionary dictionary ? dictionary.Values : info.Kind == JsonTypeInfoKind.Dictionary ? Array.Empty<object>() : items;
-            var first = values.Cast<object?>().Select(item => CompareAlone(item, info.ElementType!, isLenient: false)).FirstOrDefault(loss => loss is not null);
+            var values = (value as IDictionary)?.Values ?? (model.Kind == TypeKind.Dictionary ? Array.Empty<object>() : items);
+            var first = values.Cast<object?>().Select(item => CompareAlone(item, model.Info.ElementType!, isLenient: false))
+                .FirstOrDefault(loss => loss is not null);
             return first is null ? null : path => first($"{path}[…]");
         }
-        if (info.ElementType!.IsPrimitive && value is IList)
+        if (model.Item!.Type.IsPrimitive && value is IList)
             return null;
         var (index, copies) = (0, others.Cast<object?>().ToList());
         foreach (var item in items)
         {
             if (index == copies.Count)
                 return Remedy.OfChange;
-            if (Compare(item, copies[index], info.ElementType) is { } loss)
+            if (Compare(item, copies[index], model.Item.Type) is { } loss)
                 return path => loss($"{path}[{index}]");
             index++;
         }
@@ -149,8 +157,8 @@ internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = 
             var all = WithFields.GetValue(options, static own => new JsonSerializerOptions(own) { IncludeFields = true });
             return JsonSerializer.Serialize(value, all) == JsonSerializer.Serialize(copy, all);
         }
-        // Such an object, like a lock, is no data.
-        catch (Exception e) when (e is NotSupportedException or InvalidOperationException or JsonException)
+        // A getter may throw anything. Such an object, like a lock, has no JSON, so only HaveSameFields can compare its data.
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
             return true;
         }

@@ -7,7 +7,7 @@ using Paxos.Actors.Registers;
 
 namespace Paxos.Actors.StateMachines;
 
-/// <summary>Derives the shape of a type from the contract of System.Text.Json, so all attributes and options of a codec count.</summary>
+/// <summary>Derives the shape of a type from its model, so all attributes and options of a codec count.</summary>
 internal sealed class ShapeBuilder(JsonSerializerOptions options)
 {
     private readonly List<JsonShape> shapes = [];
@@ -30,6 +30,12 @@ internal sealed class ShapeBuilder(JsonSerializerOptions options)
         return [.. builder.shapes];
     }
 
+    /// <summary>Returns the subtypes and cases of a type, with the names that they have in its shape.</summary>
+    public static IEnumerable<(string Name, bool IsCase, Type Type)> SubtypesOf(TypeModel model) => model.Subtypes
+        .Where(each => each.Id is not null || model.IsClassified)
+        .GroupBy(each => Convert.ToString(each.Id ?? Remedy.NameOf(model.Of(each.Type).Type), CultureInfo.InvariantCulture)!)
+        .SelectMany(alike => alike.Select((each, index) => (index == 0 ? alike.Key : $"{alike.Key}#{index}", each.Id is null, each.Type)));
+
     // A new .NET may add members to its own types.
     private static bool IsOfRuntime(Type type) => type.Namespace?.Split('.')[0] == nameof(System);
 
@@ -38,56 +44,45 @@ internal sealed class ShapeBuilder(JsonSerializerOptions options)
         if (positions.TryGetValue((declared, place, converter), out var position))
             return position;
         positions[(declared, place, converter)] = position = shapes.Count;
-        shapes.Add(new JsonShape());
-        try
-        {
-            Describe(shapes[position], declared, place, converter);
-        }
-        // The app's converters may throw anything. A type that JSON cannot write has no shape to keep.
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            shapes[position] = new JsonShape { IsOpaque = true };
-        }
+        var (type, shape) = (Nullable.GetUnderlyingType(declared) ?? declared, new JsonShape());
+        shapes.Add(shape);
+        if (type.IsEnum && !IsOfRuntime(type))
+            DescribeEnum(shape, type, place == Place.Key ? value => AsKey(type, value) : AsValue(declared, converter));
+        else if (converter is not null)
+            shape.IsOpaque = true;
+        else
+            Describe(shape, TypeModel.Of(options, type), place);
+        shape.IsNullable = type.IsValueType && !shape.IsUnion ? type != declared : null;
         return position;
     }
 
-    private void Describe(JsonShape shape, Type declared, Place place, JsonConverter? converter)
+    private void Describe(JsonShape shape, TypeModel model, Place place)
     {
-        var type = Nullable.GetUnderlyingType(declared) ?? declared;
-        if (type.IsEnum && !IsOfRuntime(type))
-        {
-            DescribeEnum(shape, type, place == Place.Key ? value => AsKey(type, value) : AsValue(declared, converter));
-            return;
-        }
-        var info = options.GetTypeInfo(type);
-        if (converter is not null || info.Kind == JsonTypeInfoKind.None)
-            shape.IsOpaque = converter is not null || !TypeCheck.IsBuiltIn(info) || !StateMember.IsScalar(type);
-        else if (info.Kind != JsonTypeInfoKind.Object)
+        var (type, info) = (model.Type, model.Info);
+        shape.Token = model.Kind == TypeKind.Enum ? JsonTokenType.None : model.Token;
+        shape.IsOpaque = model.IsLeaf ? model.Kind == TypeKind.Converted || !StateMember.IsScalar(type)
+            : model.Kind == TypeKind.Union || (model.Kind == TypeKind.Object && IsOfRuntime(type) && !type.IsGenericType);
+        // The generic scalars are memories of bytes.
+        if (model.IsLeaf && shape.Token != JsonTokenType.None)
+            shape.Scalar = (type.IsGenericType ? typeof(byte[]) : type).Name;
+        if (model.Item is not null)
             (shape.Items, shape.Keys) = (Add(info.ElementType!), info.KeyType is { } key ? Add(key, Place.Key) : null);
-        else if (IsOfRuntime(type) && !type.IsGenericType)
-            shape.IsOpaque = true;
-        else
-            DescribeObject(shape, info, place);
-    }
-
-    private void DescribeObject(JsonShape shape, JsonTypeInfo info, Place place)
-    {
+        if (model.Kind != TypeKind.Union && (model.Kind != TypeKind.Object || shape.IsOpaque))
+            return;
         if (place != Place.Subtype && info.PolymorphismOptions is { } polymorphism)
-        {
-            shape.Discriminator = polymorphism.TypeDiscriminatorPropertyName;
-            shape.Subtypes = polymorphism.DerivedTypes.Where(each => each.TypeDiscriminator is not null).ToDictionary(
-                each => Convert.ToString(each.TypeDiscriminator, CultureInfo.InvariantCulture)!,
-                each => Add(each.DerivedType, Place.Subtype));
-        }
+            (shape.Discriminator, shape.Subtypes) = (polymorphism.TypeDiscriminatorPropertyName, []);
+        foreach (var (name, isCase, subtype) in place == Place.Subtype ? [] : SubtypesOf(model))
+            (isCase ? shape.Cases ??= [] : shape.Subtypes!)[name] = Add(subtype, shape.IsOpaque ? Place.Value : Place.Subtype);
+        if (shape.IsOpaque)
+            return;
         shape.Properties = [];
         // The subtypes have the properties of an abstract type, so a release may move them there.
-        if (info.Type.IsAbstract && shape.Subtypes is not null)
+        if (type.IsAbstract && shape.Subtypes is not null)
             return;
-        foreach (var property in info.Properties)
+        shape.HasExtensionData = model.HasExtensionData;
+        foreach (var property in model.Properties)
         {
-            if (property.IsExtensionData)
-                shape.HasExtensionData = true;
-            else if (IsRead(property, info))
+            if (IsRead(property, info))
                 shape.Properties[property.Name] = Add(property.PropertyType, Place.Value, property.CustomConverter);
             else if (property.Get is not null)
                 (shape.Computed ??= []).Add(property.Name);
@@ -106,15 +101,27 @@ internal sealed class ShapeBuilder(JsonSerializerOptions options)
     // Each member is encoded, because only its converter knows whether it becomes a name or a number.
     private static void DescribeEnum(JsonShape shape, Type type, Func<object, JsonElement> encode)
     {
-        (shape.Members, shape.IsFlags) = ([], type.IsDefined(typeof(FlagsAttribute), inherit: false));
+        Dictionary<string, decimal?> members = [];
         foreach (var name in Enum.GetNames(type))
         {
-            var written = encode(Enum.Parse(type, name));
+            JsonElement written;
+            try
+            {
+                written = encode(Enum.Parse(type, name));
+            }
+            // No JSON has a member that the app's converter refuses to write.
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                continue;
+            }
             if (written.ValueKind == JsonValueKind.String)
-                shape.Members[written.GetString()!] = null;
-            else
-                shape.Members[name] = written.GetDecimal();
+                members[written.GetString()!] = null;
+            else if (written.ValueKind == JsonValueKind.Number && written.TryGetDecimal(out var number))
+                members[name] = number;
         }
+        (shape.Members, shape.IsFlags) = (members, type.IsDefined(typeof(FlagsAttribute), inherit: false));
+        (shape.Scalar, shape.Token) = members.ContainsValue(null) ? (nameof(Enum), JsonTokenType.String)
+            : members.Count > 0 ? (type.GetEnumUnderlyingType().Name, JsonTokenType.Number) : default;
     }
 
     private Func<object, JsonElement> AsValue(Type declared, JsonConverter? converter)

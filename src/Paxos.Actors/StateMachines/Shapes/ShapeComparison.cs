@@ -1,6 +1,6 @@
 namespace Paxos.Actors.StateMachines;
 
-/// <summary>Finds the names and numbers of one shape that another shape has lost.</summary>
+/// <summary>Finds the names, numbers and types of one shape that another shape has lost.</summary>
 internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, ShapeComparison.Scope scope)
 {
     private readonly HashSet<(int, int)> compared = [];
@@ -8,13 +8,13 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
 
     public enum Scope
     {
-        /// <summary>Properties, subtypes and the members of enums.</summary>
+        /// <summary>Properties with their types, subtypes and the members of enums.</summary>
         Everything,
 
         /// <summary>The members of the enums that both shapes have.</summary>
         Enums,
 
-        /// <summary>Like <see cref="Enums"/>, but a member may go if no other one takes its number.</summary>
+        /// <summary>Like <see cref="Enums"/>, but a member may go.</summary>
         Numbers,
     }
 
@@ -43,13 +43,42 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
         }
     }
 
+    /// <summary>Returns the name of the case of <paramref name="next"/> that takes the place of a case of <paramref name="old"/>.</summary>
+    public static string? Successor(string name, JsonShape[] before, JsonShape old, JsonShape[] after, JsonShape next) =>
+        next.Cases?.ContainsKey(name) == true
+            ? name
+            : Closest(before[old.Cases![name]], after, next.Cases?.Where(each => !old.Cases.ContainsKey(each.Key)) ?? []);
+
+    private static string? Closest(JsonShape old, JsonShape[] after, IEnumerable<KeyValuePair<string, int>> cases) => (
+        from each in cases
+        let next = after[each.Value]
+        let shared = old.Properties?.Keys.Count(name => next.Properties?.ContainsKey(name) == true) ?? 0
+        where next.Form == old.Form && (next.Token == old.Token || old.Token == default)
+        where shared > 0 || old.Properties?.Count is null or 0
+        orderby shared descending
+        select each.Key).FirstOrDefault();
+
     private void Compare(int from, int to, string path)
     {
         var (old, next) = (before[from], after[to]);
-        if (old.IsOpaque || next.IsOpaque || !compared.Add((from, to)))
+        if (old.IsUnknown || next.IsUnknown || !compared.Add((from, to)))
             return;
+        if (old.IsUnion != next.IsUnion)
+        {
+            foreach (var (name, position) in old.IsUnion ? old.Cases! : [])
+                Compare(position, to, $"{path}({name})");
+            if (next.IsUnion)
+                Follow(from, Find(next.Cases, Closest(old, after, next.Cases!)), path, "type of");
+            return;
+        }
+        if (old.Form != next.Form || !next.Includes(old))
+            Lose($"the type of {path} changes from {old.Scalar ?? old.Form} to {next.Scalar ?? next.Form}");
+        if (old.IsNullable == true && next.IsNullable == false)
+            Lose($"the type of {path} is not nullable any more");
+        foreach (var (name, position) in old.Cases ?? [])
+            Follow(position, Find(next.Cases, Successor(name, before, old, after, next)), $"{path}({name})", "case");
         if (old.Members is not null && (next.Members is not null || scope == Scope.Everything))
-            CompareMembers(old.Members, next.Members ?? [], path);
+            CompareMembers(old.Members.Concat(old.Respelled ?? []), next.Members ?? [], path);
         if (old.Discriminator is not null && next.Discriminator is not null && old.Discriminator != next.Discriminator)
             Lose($"the discriminator {path}.{old.Discriminator} is renamed");
         foreach (var (name, position) in old.Properties ?? [])
@@ -60,9 +89,10 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
             Follow(items, next.Items, $"{path}[]", "collection");
         if (old.Keys is { } keys)
             Follow(keys, next.Keys, $"{path}[key]", "dictionary");
-
-        static int? Find(Dictionary<string, int>? parts, string name) => parts?.TryGetValue(name, out var found) == true ? found : null;
     }
+
+    public static int? Find(Dictionary<string, int>? parts, string? name) =>
+        name is not null && parts?.TryGetValue(name, out var found) == true ? found : null;
 
     private void Follow(int from, int? to, string path, string kind)
     {
@@ -78,18 +108,17 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
             losses.Add(loss);
     }
 
-    private void CompareMembers(Dictionary<string, decimal?> old, Dictionary<string, decimal?> next, string path)
+    private void CompareMembers(IEnumerable<KeyValuePair<string, decimal?>> old, Dictionary<string, decimal?> next, string path)
     {
         foreach (var (name, number) in old)
         {
             var isKept = next.TryGetValue(name, out var other);
             if (isKept && other != number)
                 losses.Add($"the enum member {name} of {path} is written as {Written(other)} instead of {Written(number)}");
-            else if (!isKept && (scope != Scope.Numbers || IsTaken(number)))
+            // If JSON has only the number, its name may change.
+            else if (!isKept && scope != Scope.Numbers && (number is null || !next.ContainsValue(number)))
                 losses.Add($"the enum member {name} of {path} is removed or renamed");
         }
-
-        bool IsTaken(decimal? number) => number is not null && next.Any(each => each.Value == number && !old.ContainsKey(each.Key));
 
         static string Written(decimal? number) => number is null ? "its name" : FormattableString.Invariant($"{number}");
     }

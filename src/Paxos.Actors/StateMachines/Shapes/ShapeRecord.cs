@@ -43,8 +43,8 @@ internal sealed record ShapeRecord
         var hasAdditions = Losses(release.State, State, Scope.Everything, "state").Count > 0;
         return this with
         {
-            Commands = Commands ?? release.Commands,
-            State = State ?? release.State,
+            Commands = ShapeRefinement.Of(Commands, release.Commands),
+            State = ShapeRefinement.Of(State, release.State),
             LastState = hasAdditions ? release.State : null,
         };
     }

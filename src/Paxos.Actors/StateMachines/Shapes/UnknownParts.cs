@@ -1,10 +1,13 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 
 namespace Paxos.Actors.StateMachines;
 
-/// <summary>A property, a subtype or an enum value in a command that a shape does not have.</summary>
+/// <summary>A property, a subtype or a value in a command that a shape does not have.</summary>
 /// <param name="Steps">The names and indexes that lead to it.</param>
-/// <param name="Value">The subtype or the enum value. Null: the property itself is unknown.</param>
+/// <param name="Value">The subtype or the value. Null: the property itself is unknown.</param>
 internal sealed record UnknownPart(object[] Steps, string? Value)
 {
     public string Path => $"${string.Concat(Steps.Select(step => step is string name ? $".{name}" : $"[{step}]"))}";
@@ -13,7 +16,7 @@ internal sealed record UnknownPart(object[] Steps, string? Value)
 }
 
 /// <summary>Walks the JSON of a command along a shape.</summary>
-/// <param name="onlySet">True: skips computed properties, and the values null, false and 0.</param>
+/// <param name="onlySet">True: skips computed properties, the values null, false and 0, and types that decoding checks.</param>
 internal sealed class UnknownParts(JsonShape[] shapes, bool ignoresCase, bool onlySet)
 {
     private readonly List<(string? Name, int Index)> steps = [];
@@ -33,6 +36,31 @@ internal sealed class UnknownParts(JsonShape[] shapes, bool ignoresCase, bool on
         _ => true,
     };
 
+    private static JsonTokenType TokenOf(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Object => JsonTokenType.StartObject,
+        JsonValueKind.Array => JsonTokenType.StartArray,
+        JsonValueKind.String => JsonTokenType.String,
+        JsonValueKind.Number => JsonTokenType.Number,
+        _ => JsonTokenType.True,
+    };
+
+    // A release may have widened an integer, or may have made a type one case of a union. Options may write a number in quotes.
+    private static bool Fits(JsonElement value, JsonShape shape) => (shape.Token, TokenOf(value)) switch
+    {
+        (JsonTokenType.Number, JsonTokenType.Number or JsonTokenType.String) => shape.Members is not null
+            || shape.Range is null || IsInRange(JsonMarshal.GetRawUtf8Value(value).Trim((byte)'"'), shape),
+        (JsonTokenType.None, _) or (JsonTokenType.StartArray, JsonTokenType.StartObject) => true,
+        (JsonTokenType.String, JsonTokenType.Number) => shape.Members is not null,
+        var (expected, actual) => expected == actual,
+    };
+
+    private static bool IsInRange(ReadOnlySpan<byte> text, JsonShape shape) =>
+        Int128.TryParse(text, CultureInfo.InvariantCulture, out var own) && shape.Range is var (min, max) && min <= own && own <= max;
+
+    private static bool HasDiscriminator(JsonElement value, JsonShape shape) =>
+        shape.Discriminator is { } name && value.ValueKind == JsonValueKind.Object && value.TryGetProperty(name, out _);
+
     private static bool HasNumber(JsonShape shape, decimal number)
     {
         Int128 flags = 0;
@@ -51,12 +79,32 @@ internal sealed class UnknownParts(JsonShape[] shapes, bool ignoresCase, bool on
 
     private void Visit(JsonElement value, JsonShape shape)
     {
-        if (shape.Members is not null)
+        if (!onlySet && (value.ValueKind == JsonValueKind.Null ? shape.IsNullable == false : !Fits(value, shape)))
+            Report(value.GetRawText());
+        else if (shape.Cases is not null && value.ValueKind != JsonValueKind.Null && !HasDiscriminator(value, shape))
+            VisitCases(value, shape);
+        else if (shape.Members is not null)
             VisitEnum(value, shape);
         else if (value.ValueKind == JsonValueKind.Array && shape.Items is { } items)
             VisitItems(value, shapes[items]);
         else if (value.ValueKind == JsonValueKind.Object && (shape.Properties is not null || shape.Items is not null))
             VisitObject(value, shape);
+    }
+
+    // The case that knows most of the value counts.
+    private void VisitCases(JsonElement value, JsonShape owner)
+    {
+        var cases = owner.Cases!.Values.Select(position => shapes[position]).Concat(owner.IsUnion ? [] : [owner with { Cases = null }]);
+        var closest = cases.Where(each => each.Token == TokenOf(value) || each.Token == JsonTokenType.None).Select(each =>
+        {
+            var walk = new UnknownParts(shapes, ignoresCase, onlySet);
+            walk.steps.AddRange(steps);
+            walk.Visit(value, each);
+            return walk.found;
+        }).MinBy(parts => parts.Count);
+        if (closest is null)
+            Report(value.GetRawText());
+        found.AddRange(closest ?? []);
     }
 
     private void VisitEnum(JsonElement value, JsonShape shape)
@@ -73,7 +121,7 @@ internal sealed class UnknownParts(JsonShape[] shapes, bool ignoresCase, bool on
 
     private void VisitItems(JsonElement array, JsonShape shape)
     {
-        if (shape is { Members: null, Properties: null, Items: null })
+        if (shape.IsUnknown)
             return;
         var index = 0;
         foreach (var item in array.EnumerateArray())
@@ -113,7 +161,8 @@ internal sealed class UnknownParts(JsonShape[] shapes, bool ignoresCase, bool on
     {
         if (owner is { Keys: { } keys, Items: { } values })
         {
-            if (shapes[keys].Members is not null && !HasName(shapes[keys], name))
+            var key = shapes[keys];
+            if (key.Members is not null ? !HasName(key, name) : key.Range is not null && !IsInRange(Encoding.UTF8.GetBytes(name), key))
                 Report("a value");
             Visit(value, shapes[values]);
         }

@@ -39,6 +39,32 @@ public sealed class ShapeTests
         ["a removed member that is written as its name"] = (Commands<Named<Appended>, Named<Status>>, "Refunded of command.Value"),
         ["a removed key"] = (Commands<Dictionary<Appended, int>, Dictionary<Status, int>>, "Refunded of command[key]"),
         ["names instead of numbers"] = (() => Commands<Status, Status>(null, Names), "Open of command is written as its name"),
+        ["a respelled member that is written as its number"] = (Commands<Box<Status>, Box<Respelled>>, null),
+        ["a respelled member that is written as its name"] = (Commands<Named<Status>, Named<Respelled>>, "Paid of command.Value"),
+        ["a respelled key"] = (Commands<Dictionary<Status, int>, Dictionary<Respelled, int>>, "Paid of command[key]"),
+        ["a respelled member in the state"] = (States<Status, Respelled, Status>, null),
+        ["a member before a respelled one"] = (States<Status, Respelled, Shifted>, "Settled of state is written as 2"),
+        ["a wider integer"] = (Commands<Box<int>, Box<long?>>, null),
+        ["a decimal instead of an integer"] = (Commands<Box<long>, Box<decimal>>, null),
+        ["an enum instead of its number"] = (Commands<Box<int>, Box<Status>>, null),
+        ["other bytes"] = (Commands<Box<byte[]>, Box<ReadOnlyMemory<byte>>>, null),
+        ["a narrower integer"] = (Commands<Box<long>, Box<int>>, "the type of command.Value changes from Int64 to Int32"),
+        ["an unsigned integer"] = (Commands<List<int>, List<ulong>>, "command[] changes from Int32 to UInt64"),
+        ["a double instead of a long"] = (Commands<Box<long>, Box<double>>, "from Int64 to Double"),
+        ["an integer instead of a decimal"] = (Commands<Box<decimal>, Box<int>>, "from Decimal to Int32"),
+        ["a text instead of a number"] = (Commands<Box<int>, Box<string>>, "from Int32 to String"),
+        ["a Guid instead of a text"] = (Commands<Box<string>, Box<Guid>>, "from String to Guid"),
+        ["another kind of date"] = (Commands<Box<DateTimeOffset>, Box<DateTime>>, "from DateTimeOffset to DateTime"),
+        ["an object instead of a number"] = (Commands<Box<int>, Box<Box<int>>>, "from Int32 to an object"),
+        ["a dictionary instead of a list"] = (Commands<List<int>, Dictionary<int, int>>, "from a list to a dictionary"),
+        ["a value that cannot be null any more"] = (Commands<Box<int?>, Box<int>>, "command.Value is not nullable"),
+        ["renamed and reordered cases"] = (Commands<Either<Box<int>, string>, Either<string, Crate<int>>>, null),
+        ["a union instead of its case"] = (Commands<Box<Larger>, Box<Either<int, Larger>>>, null),
+        ["a case instead of its union"] = (Commands<Either<int, string>, int>, "command(String) changes from String to Int32"),
+        ["a removed case"] = (Commands<Either<int, string>, Either<int, bool>>, "the case command(String) is removed"),
+        ["a removed property of a case"] = (Commands<Either<Larger, int>, Either<Box<int>, int>>, "command(Larger).More is removed"),
+        ["an inserted member in a case of the state"] =
+            (States<Either<Box<Status>, int>, Either<Box<Inserted>, int>>, "Paid of state(Box).Value"),
         ["a removed property of the state"] = (States<Box<Box<Status>>, Box<Tree<Status>[]>>, null),
         ["a rollback of a member in the state"] = (States<Status, Appended, Status>, null),
         ["an inserted member in the state"] = (States<Dictionary<string, Status>, Dictionary<string, Inserted>>, "Paid of state[]"),
@@ -53,6 +79,10 @@ public sealed class ShapeTests
     private enum AppendedTwice { Open, Paid, Lost, Refunded }
 
     private enum Inserted { Open, Declined, Paid }
+
+    private enum Respelled { Open, Settled }
+
+    private enum Shifted { Open, Declined, Settled }
 
     private enum Aliased { Open, Settled, Paid = Settled }
 
@@ -82,6 +112,28 @@ public sealed class ShapeTests
     }
 
     [Fact]
+    public void A_record_without_types_learns_them_from_the_next_release_and_keeps_its_names()
+    {
+        const string Untyped = """
+            {"IsInForce":true,"Commands":[{"Properties":{"Key":1,"Value":2}},{"Properties":{"Item1":3}},{"IsOpaque":true},
+            {"Members":{"Open":0,"Paid":1}}]}
+            """;
+        var old = JsonSerializer.Deserialize(Untyped, ShapeRecordFormat.Default.ShapeRecord)!;
+        var release = Release<Respelled, Either<Larger, decimal>>();
+        Assert.Empty(old.LossesIn(release));
+
+        var record = Stored(old.AfterStart(release));
+
+        Assert.Empty(record.LossesIn(Release<Status, Either<Larger, decimal>>()));
+        Assert.Contains("More", Assert.Single(record.LossesIn(Release<Status, Either<Box<int>, decimal>>())), StringComparison.Ordinal);
+        Assert.Contains("to Int32", Assert.Single(record.LossesIn(Release<Status, Either<Larger, int>>())), StringComparison.Ordinal);
+        Assert.Equal(["Open", "Paid"], record.Commands!.Single(shape => shape.Members is not null).Members!.Keys);
+
+        static ShapeRecord Release<TEnum, TUnion>() =>
+            ShapeRecord.Of(0, ShapeBuilder.Of(new JsonCodec<KeyValuePair<Tuple<TEnum>, TUnion>>()), null);
+    }
+
+    [Fact]
     public void A_codec_of_the_app_has_no_shape() => Assert.Null(ShapeBuilder.Of(Codecs.For<string>()));
 
     private static List<string> Commands<TOld, TNew>() => Commands<TOld, TNew>(null, null);
@@ -99,6 +151,8 @@ public sealed class ShapeTests
 
     private static ShapeRecord Stored(ShapeRecord record) => JsonSerializer.Deserialize(
         JsonSerializer.Serialize(record, ShapeRecordFormat.Default.ShapeRecord), ShapeRecordFormat.Default.ShapeRecord)!;
+
+    private union Either<TOne, TOther>(TOne, TOther);
 
     private sealed record Box<T>(T Value) : IOne, IKind;
 

@@ -27,7 +27,7 @@ public sealed class UnreadableTypesSpec
     [InlineData(typeof(Shape), "Polygon.Corners,", "HashSet")]
     public void An_unreadable_member_is_named_with_its_remedy(Type type, string member, string remedy)
     {
-        var problem = Assert.Single(new ReadCheck(JsonSerializerOptions.Default).Problems(type));
+        var problem = Assert.Single(TypeCheck.Unreadable(JsonSerializerOptions.Default, type));
 
         Assert.Contains($"JSON cannot read {member}", problem, StringComparison.Ordinal);
         Assert.Contains(remedy, problem, StringComparison.Ordinal);
@@ -40,7 +40,7 @@ public sealed class UnreadableTypesSpec
     [InlineData(typeof(Box<ImmutableSortedDictionary<string, JsonElement>>))]
     [InlineData(typeof(Box<IReadOnlySet<string>>))]
     [InlineData(typeof(Tree))]
-    public void A_readable_type_has_no_problem(Type type) => Assert.Empty(new ReadCheck(JsonSerializerOptions.Default).Problems(type));
+    public void A_readable_type_has_no_problem(Type type) => Assert.Empty(TypeCheck.Unreadable(JsonSerializerOptions.Default, type));
 
     [Fact]
     public void A_machine_with_an_unreadable_member_is_refused_at_the_registration()
