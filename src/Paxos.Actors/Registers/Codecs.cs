@@ -38,7 +38,12 @@ internal static class Codecs
     };
 
     /// <summary>Returns the codec for the state of a machine. It omits computed properties, so a release can add or remove them.</summary>
-    public static ICodec<T> ForState<T>() => For<T>() is not JsonCodec<T> and var plain ? plain : new JsonCodec<T>(WithoutComputed);
+    public static ICodec<T> ForState<T>() => For<T>() switch
+    {
+        JsonCodec<T> => new JsonCodec<T>(WithoutComputed),
+        Text => (ICodec<T>)(object)new AnyText(),
+        var plain => plain,
+    };
 
     private static JsonSerializerOptions WithoutComputed =>
         field ??= new() { TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(OmitComputed) };
@@ -76,6 +81,27 @@ internal static class Codecs
                 throw new FormatException("The bytes are not UTF-8.", e);
             }
         }
+    }
+
+    // A command may leave null or half a surrogate pair in the state. Those begin with a byte that UTF-8 never has.
+    private sealed class AnyText : ICodec<string?>
+    {
+        private const byte Null = 0xFE;
+        private const byte Escaped = 0xFF;
+
+        private readonly Text text = new();
+
+        public ReadOnlyMemory<byte> Encode(string? value) =>
+            value is null ? new[] { Null }
+            : LosslessScalars.IsUnicode(value) ? text.Encode(value)
+            : (byte[])[Escaped, .. text.Encode(LosslessScalars.Escape(value)).Span];
+
+        public string? Decode(ReadOnlyMemory<byte> bytes) => bytes.Span switch
+        {
+            [Null] => null,
+            [Escaped, ..] => LosslessScalars.Unescape(text.Decode(bytes[1..])),
+            _ => text.Decode(bytes),
+        };
     }
 
     // This codec and the next one copy, because the log keeps commands, results and notifications while their owners reuse the buffers.

@@ -53,11 +53,16 @@ public sealed class JsonCodec<T> : ICodec<T>
 
     internal TypeModel Model => field ??= TypeModel.Of(options, typeof(T));
 
+    /// <summary>Like <see cref="Unchecked"/>, but writes the same bytes in every process.</summary>
+    internal JsonCodec<T> Sorted => field ??= new(options) { IsChecked = false, Sorting = new(options) };
+
     private bool IsExact { get; init; }
 
     private JsonSerializerOptions? Reading { get; init; }
 
     private JsonSerializerOptions Strict => field ??= new(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
+
+    private SortedJson? Sorting { get; init; }
 
     private bool IsChecked { get; init; } = true;
 
@@ -137,7 +142,7 @@ public sealed class JsonCodec<T> : ICodec<T>
     // The log waits for each result, so only the 1st, 2nd, 4th, 8th and so on are compared. TypeChange checks the type.
     private byte[] EncodeUnchecked(T value, Action<string>? onChange)
     {
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
+        var bytes = Sorting?.Write(value) ?? JsonSerializer.SerializeToUtf8Bytes(value, options);
         var isSample = onChange is not null && long.IsPow2(Interlocked.Increment(ref encoded));
         if (isSample && ChangeOfResult(value, bytes) is { } change)
             onChange!(change);

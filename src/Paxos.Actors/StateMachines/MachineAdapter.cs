@@ -16,18 +16,26 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
 {
     private readonly ICodec<TCommand> commands;
     private readonly ICodec<TResult> results;
+    private readonly ICodec<TResult> sortedResults;
     private readonly List<(string Topic, Value Notification)> notifications = [];
 
     // The output of the current call.
     private IOutput? output;
 
+    // Encodes the result and the notifications of the current call.
+    private ICodec<TResult> resultsOfCall;
+
     // Not null while the current call can be undone. Its notifications wait here until it ends.
     private List<(string Topic, Value Notification)>? held;
 
-    public MachineAdapter(StateMachine<TCommand, TResult> machine, ICodec<TCommand> commands, ICodec<TResult> results)
+    /// <param name="warnings">Learns of results that JSON changes.</param>
+    public MachineAdapter(
+        StateMachine<TCommand, TResult> machine, ICodec<TCommand> commands, ICodec<TResult> results, ValueWarnings? warnings = null)
     {
         this.commands = commands;
-        this.results = results;
+        var sorted = (results as JsonCodec<TResult>)?.Sorted ?? results;
+        this.results = resultsOfCall = warnings?.Watch(results) ?? results;
+        sortedResults = warnings?.Watch(sorted) ?? sorted;
         Machine = machine;
         NewestVersion = (machine as IVersionedMachine<TCommand>)?.NewestVersion ?? 0;
         machine.Notified = Notify;
@@ -42,6 +50,8 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     public long SizeBytes => (Machine as IMeasuredMachine<TCommand>)?.SizeBytes ?? 0;
 
     public Value Settings { get => Machine.ReplicatedSettings; set => Machine.ReplicatedSettings = value; }
+
+    public bool NeedsParameters { set => Machine.NeedsParameters = value; }
 
     public int NewestVersion { get; init; }
 
@@ -91,7 +101,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     {
         Machine.LimitBytes = context.LimitBytes;
         Change(context, output, (Adapter: this, command, output), static (machine, context, call) =>
-            call.output.Result(new Value(call.Adapter.results.Encode(machine.Apply(call.Adapter.Decode(call.command), context)))));
+            call.output.Result(new Value(call.Adapter.resultsOfCall.Encode(machine.Apply(call.Adapter.Decode(call.command), context)))));
     }
 
     private TCommand Decode(Value command)
@@ -124,6 +134,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     private void Change<T>(in Context context, IOutput output, T argument, Action<StateMachine<TCommand, TResult>, Context, T> change)
     {
         using var call = new MachineCall(this, output);
+        resultsOfCall = context.Rules.ResultsAreSorted ? sortedResults : results;
         held = context.Rules.FailuresAreUndone && Machine.TryBeginChange(context) ? notifications : null;
         try
         {
@@ -150,7 +161,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
             throw new InvalidOperationException(
                 "Notify can only be called while the machine applies a command, or handles a session event or the passing of time.");
         }
-        var encoded = new Value(results.Encode(notification));
+        var encoded = new Value(resultsOfCall.Encode(notification));
         if (held is null)
             output.Notify(topic, encoded);
         else
@@ -161,6 +172,13 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     {
         using var call = new MachineCall(this, null);
         return new Value(results.Encode(Machine.Query(commands.Decode(question.Bytes))));
+    }
+
+    public TAnswer Query<TMachine, TAnswer>(Func<TMachine, TAnswer> question)
+        where TMachine : StateMachine<TCommand, TResult>
+    {
+        using var call = new MachineCall(this, null);
+        return question((TMachine)Machine);
     }
 
     public ISnapshotView Freeze()

@@ -84,10 +84,9 @@ internal sealed class MachineSetup<TCommand, TResult>(
     {
         var rules = (MachineAdapter<TCommand, TResult>)spare;
         var newest = rules.NewestVersion;
-        var watchedResults = warnings.Watch(results);
         // Each replica of this process has the version that its heartbeats have announced, even if the app's configuration changes.
         IStateMachine NewAnnounced() =>
-            new MachineAdapter<TCommand, TResult>(create(), commands, watchedResults) { NewestVersion = newest };
+            new MachineAdapter<TCommand, TResult>(create(), commands, results, warnings) { NewestVersion = newest };
         var group = new LogGroup(new GroupId(Name), NewAnnounced, settings, rules.Settings)
         {
             AppMachine = rules.Machine.IsBuiltIn ? null : rules.Machine.GetType(),

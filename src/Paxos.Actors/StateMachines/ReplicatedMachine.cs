@@ -26,7 +26,7 @@ internal sealed class ReplicatedMachine<TCommand, TResult>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
         rules.Machine is TMachine
             ? Observed("a query", isWrite: false, key: null, calls.AskAsync(
-                machine => question((TMachine)((MachineAdapter<TCommand, TResult>)machine).Machine),
+                machine => ((MachineAdapter<TCommand, TResult>)machine).Query(question),
                 consistency == Consistency.Local, ct), ct)
             : throw new ArgumentException(
                 $"The machine '{Name}' is a {rules.Machine.GetType().Name}, but the query expects a {typeof(TMachine).Name}.",

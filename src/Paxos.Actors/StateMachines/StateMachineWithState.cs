@@ -75,21 +75,19 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
     }
 
     /// <summary>Replaces <see cref="State"/> with the one in the snapshot.</summary>
-    /// <exception cref="FormatException">The snapshot cannot be decoded, or has a JSON property that the state's type lacks.</exception>
+    /// <exception cref="FormatException">
+    /// The snapshot cannot be decoded, has a JSON value that the state's type lacks, or lacks a constructor's parameter without a default.
+    /// </exception>
     public override void Restore(Stream snapshot)
     {
         using var buffer = new MemoryStream();
         snapshot.CopyTo(buffer);
         var bytes = buffer.GetBuffer().AsMemory(0, (int)buffer.Length);
-        var restored = codec.Decode(bytes);
-        if ((codec as JsonCodec<TState>)?.UnknownProperty(bytes) is { } unknown)
-            throw new FormatException($"The state's type lacks {unknown}. The snapshot contains that property. "
-                + "Declare that property again, with [JsonIgnore] to discard it.");
-        State = restored;
+        State = codec is JsonCodec<TState> json ? StateJson<TState>.Of(json).Decode(bytes, NeedsParameters) : codec.Decode(bytes);
     }
 
     private ReadOnlyMemory<byte> Encode(TState state) =>
-        codec is JsonCodec<TState> json ? json.Encode(state, onChange: change => throw Changed(change)) : codec.Encode(state);
+        codec is JsonCodec<TState> json ? StateJson<TState>.Of(json).Encode(state, change => throw Changed(change)) : codec.Encode(state);
 
     private ArgumentException Changed(string change) => new($"A snapshot would change the state of {GetType().Name}. {change}");
 }

@@ -34,6 +34,8 @@ internal sealed class ValueCheck(TypeModel root, bool isStrict = false)
         if (declared == typeof(object) && copy is JsonElement)
             return value is JsonElement ? null : CompareAlone(value, type, isLenient: true);
         var model = root.Of(declared);
+        if (model.Info.Converter is DefaultArrays.IItems array)
+            return Compare(array.ListOf(value), array.ListOf(copy), array.ListType);
         if (model.IsLeaf || !open.Add(value))
             return null;
         var loss = model.Kind == TypeKind.Union ? CompareCases(model.Info.UnionDeconstructor!(value), model.Info.UnionDeconstructor(copy))

@@ -80,4 +80,10 @@ internal readonly record struct EntryRules(ulong Number)
 
     /// <summary>The declarations of an app's machine say whether a call that throws is undone. Its code does not matter.</summary>
     public bool UndoIsDeclared => Number >= 14;
+
+    /// <summary>The JSON of an app's results and notifications lists unordered collections sorted, and local times in UTC.</summary>
+    public bool ResultsAreSorted => Number >= 14;
+
+    /// <summary>An app's machine refuses a snapshot that lacks a constructor's parameter, instead of passing zero for it.</summary>
+    public bool SnapshotsNeedParameters => Number >= 14;
 }

@@ -242,6 +242,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         configurations.Clear();
         configurations.AddRange(state.Configurations);
         digest.Restore(state.Digest, state.Marks);
+        machine.NeedsParameters = rules.SnapshotsNeedParameters;
         machine.Restore(snapshot);
         machine.OnRestored(Index);
         RestoreChangedHash = state.StateHash is { } frozen && hashes.Compute() is { } restored && restored != frozen;

@@ -60,7 +60,7 @@ public sealed class CheckedStateTests
     [Fact]
     public void A_property_is_discarded_only_on_purpose()
     {
-        var write = new Holder<Level>(new(3, null)).Freeze();
+        var write = new Holder<Level>(new(3, DateTimeOffset.UnixEpoch)).Freeze();
         var discarding = new Holder<Discarding>(new(0));
 
         Assert.Contains("$.Since", Assert.Throws<FormatException>(() => new Holder<Counter>(new()).Restore(Written(write))).Message);

@@ -1,0 +1,102 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Paxos.Actors.Registers;
+
+namespace Paxos.Actors.StateMachines;
+
+/// <summary>Compares the properties in a snapshot with those of the state's type, so that a restore drops and invents nothing.</summary>
+internal static class StoredProperties
+{
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> WithParameters = [];
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> WithoutParameters = [];
+
+    /// <param name="options">Options that can read the JSON.</param>
+    /// <param name="needsParameters">True: the JSON must have each parameter of a constructor that has no default.</param>
+    /// <exception cref="FormatException">A property is unknown or missing. The message names it, and the remedy.</exception>
+    public static void Check<T>(ReadOnlySpan<byte> json, JsonSerializerOptions options, bool needsParameters)
+    {
+        var checking = (needsParameters ? WithParameters : WithoutParameters).GetValue(options, own => Checking(own, needsParameters));
+        try
+        {
+            JsonSerializer.Deserialize<T>(json, checking);
+        }
+        catch (UnknownPropertyException e)
+        {
+            throw new FormatException($"The state's type lacks {e.Path}. The snapshot contains that property. "
+                + "Declare that property again, with [JsonIgnore] to discard it.");
+        }
+        catch (JsonException e)
+        {
+            throw new FormatException($"The snapshot lacks a value for a constructor at {e.Path}. {e.Message} Give that parameter a "
+                + "default, which the stored state then gets. In a struct, also mark the constructor with [JsonConstructor].", e);
+        }
+    }
+
+    private static JsonSerializerOptions Checking(JsonSerializerOptions own, bool needsParameters)
+    {
+        var resolver = own.TypeInfoResolver!;
+        resolver = needsParameters ? resolver.WithAddedModifier(info => RequireParameters(info, own)) : resolver;
+        resolver = resolver.WithAddedModifier(RefuseUnknown);
+        return new(own) { RespectRequiredConstructorParameters = needsParameters, TypeInfoResolver = resolver };
+    }
+
+    private static void RequireParameters(JsonTypeInfo info, JsonSerializerOptions own)
+    {
+        if (info.Properties.Count == 0)
+            return;
+        var model = TypeModel.Of(own, info.Type);
+        foreach (var property in info.Properties)
+        {
+            var isRequired = model.Required.Contains(model.Find(property.Name)) || LosesDefault(property);
+            property.IsRequired = isRequired && !MayBeOmitted(property, own);
+        }
+    }
+
+    private static bool MayBeOmitted(JsonPropertyInfo property, JsonSerializerOptions options) =>
+        property is not { Get: not null, ShouldSerialize: null, IsExtensionData: false }
+        || (property.Set is null && (options.IgnoreReadOnlyProperties || property.AssociatedParameter is null))
+        || options.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingDefault
+        || (options.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingNull
+            && (!property.PropertyType.IsValueType || Nullable.GetUnderlyingType(property.PropertyType) is not null));
+
+    // JSON fills a zeroed struct, and so bypasses the defaults of its constructor.
+    private static bool LosesDefault(JsonPropertyInfo property) =>
+        property is { DeclaringType.IsValueType: true, AssociatedParameter: null, AttributeProvider: MemberInfo member }
+        && property.DeclaringType.GetConstructors() is [var only]
+        && only.GetParameters().Any(parameter => member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase)
+            && parameter is { HasDefaultValue: true, DefaultValue: { } value }
+            && !(parameter.ParameterType.IsValueType && value.Equals(Activator.CreateInstance(parameter.ParameterType))));
+
+    private static void RefuseUnknown(JsonTypeInfo info)
+    {
+        if (info.Kind != JsonTypeInfoKind.Object || info.UnmappedMemberHandling is not null
+            || info.Properties.Any(each => each.IsExtensionData))
+        {
+            return;
+        }
+        var unknown = info.CreateJsonPropertyInfo(typeof(IDictionary<string, JsonElement>), nameof(OnlyNulls));
+        (unknown.IsExtensionData, unknown.Get, unknown.Set) = (true, _ => OnlyNulls.Instance, (_, _) => { });
+        info.Properties.Add(unknown);
+    }
+
+    // Gets the unknown properties, and keeps none. A null is no data, so an earlier release may drop it.
+    private sealed class OnlyNulls : Dictionary<string, JsonElement>, IDictionary<string, JsonElement>
+    {
+        public static readonly OnlyNulls Instance = [];
+
+        JsonElement IDictionary<string, JsonElement>.this[string key] { get => this[key]; set => Accept(value); }
+
+        void IDictionary<string, JsonElement>.Add(string key, JsonElement value) => Accept(value);
+
+        private static void Accept(JsonElement value)
+        {
+            if (value.ValueKind != JsonValueKind.Null)
+                throw new UnknownPropertyException();
+        }
+    }
+
+    private sealed class UnknownPropertyException : JsonException;
+}
