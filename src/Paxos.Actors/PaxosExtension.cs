@@ -1,4 +1,3 @@
-using Akka;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -113,9 +112,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         _ = setup.Users?.KeepKnownAsync(node.Board.Ended);
         _ = sessionKeys?.RunAsync(new ReplicatedRegisters(store.Calls), node.Board.Ended);
         listeners = setup.Listeners.IsEmpty ? [] : new NodeListeners(this).Start(setup);
-        // In this phase, the app has ended its own services, but the node has not left Akka.Cluster yet.
-        CoordinatedShutdown.Get(system)
-            .AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "paxos-leaders", () => HandOverAsync(system));
+        new NodeShutdown(node, endpoint, CoordinatedShutdown.Get(system), Logger).AddTasks();
         OrderlyStop.Of(system).AwaitRelease(groups.All.Select(group => group.Holdings));
         if (Settings.Quarantine.Exits)
             _ = QuarantineExit.RunAsync(system, WhenQuarantined);
@@ -196,6 +193,17 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         return known.Client as IReplicatedMachine<TCommand, TResult>
             ?? throw setup.Machines.First(machine => machine.Name == name).WrongTypes<TCommand, TResult>();
     }
+
+    /// <summary>
+    /// Lets each member that is up serve its replay of a state machine, although the results differ from those that it has acknowledged
+    /// before. It works while no replica serves. See "A replay that differs" in docs/operations/troubleshooting.md.
+    /// </summary>
+    /// <returns>The ids of the members whose replicas were withheld.</returns>
+    /// <exception cref="ArgumentException">This node has no such machine.</exception>
+    /// <exception cref="NotAppliedException">This node takes no part.</exception>
+    /// <exception cref="OutcomeUnknownException">A member has not confirmed the order. You can repeat the call.</exception>
+    public Task<IReadOnlyList<string>> AcceptResultsAsync(string machine, CancellationToken ct = default) =>
+        new ResultAcceptance(node, endpoint).RunAsync(machine, ct);
 
     IMachineCalls? ILeaseSource.Leases => leases;
 
@@ -303,25 +311,6 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
 
     // The seed nodes of Akka.Cluster do not have the free port of a single node.
     private static void JoinItself(ExtendedActorSystem system) => Akka.Cluster.Cluster.Get(system).Join(system.Provider.DefaultAddress);
-
-    private async Task<Done> HandOverAsync(ActorSystem system)
-    {
-        // The other nodes do not accept messages from a node that Akka.Cluster has removed.
-        if (CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason)
-            return Done.Instance;
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        endpoint.Tell(new HandOver(done));
-        try
-        {
-            await done.Task.WaitAsync(TimerLimits.Clamp(Settings.Log.HandOverWithin), Settings.Time).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            Logger.Info("The node is shutting down before it has handed over the leadership of all its groups. "
-                + "The other nodes will elect new leaders.");
-        }
-        return Done.Instance;
-    }
 
     /// <inheritdoc/>
     public async Task<string> DecideAsync(string name, string value, CancellationToken ct = default) =>

@@ -34,6 +34,7 @@ public static class PaxosEndpoints
             WhyRestartIsNeeded = () => paxos.NodeOrNull?.WhyRestartIsNeeded,
         }.Map(routes);
         new MemberRoutes(() => paxos.Node.Members, () => paxos.Node.Status, AuditOf(paxos)).Map(routes);
+        new AcceptResultsRoute((machine, ct) => paxos.Node.AcceptResultsAsync(machine, ct), AuditOf(paxos)).Map(routes);
         new BackupRoute((stream, ct) => paxos.Node.BackupAsync(stream, ct), (stream, ct) => paxos.Node.BackupLastCopyAsync(stream, ct))
             .Map(routes);
         MapOtherPaths(routes);

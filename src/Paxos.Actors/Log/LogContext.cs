@@ -32,6 +32,9 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
 
     public SnapshotFiles Snapshots { get; } = snapshots;
 
+    /// <summary>Null: the machine is built in.</summary>
+    public DigestRecord? Record { get; } = log.AppMachine is { } machine ? new DigestRecord(snapshots.Digest, log.Board, machine) : null;
+
     public LogBoard Board => log.Board;
 
     public LogMemory.Part Memory { get; } = group.Node.Board.Memory.LogOf(log.Group);

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -39,6 +40,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private readonly LearnerSnapshots snapshots;
     private readonly LogCompaction compaction;
     private readonly ReplicaChecks checks;
+    private readonly ReplayCheck replay;
     private readonly ReplicaReport report;
     private readonly LimitsReport limits;
 
@@ -56,17 +58,19 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         retrier = node.Retries.NewRetrier();
         replica = log.NewReplica();
         report = new ReplicaReport(log, replica, logger);
-        learner = log.Protocol.CreateLearner(node.Self.Id, log.First, replica, log.Options, log.Votes);
+        var consumer = new CheckedReplay(replica);
+        replay = new ReplayCheck(log, replica, consumer, Timers, logger);
+        learner = log.Protocol.CreateLearner(node.Self.Id, log.First, consumer, log.Options, log.Votes);
         var self = Self;
         var differing = new DifferingState(log, replica, Wake, logger);
         checks = new ReplicaChecks(log, replica, differing, report, effects, Timers);
         compaction = new LogCompaction(log, learner, Timers, logger);
-        snapshots = new LearnerSnapshots(log, learner, replica, differing, compaction, Context, Timers, logger);
+        snapshots = new LearnerSnapshots(log, learner, replica, consumer, differing, compaction, Context, Timers, logger);
         log.Memory.OnLong = Wake;
         pace = new LearnerPace(node.Board.Memory.Output, effects, self);
         learner.MayApply = pace.MayApply;
         limits = new LimitsReport(log);
-        output = new LearnerOutput(log, learner, replica, pace, client, watches);
+        output = new LearnerOutput(log, learner, replica, consumer, pace, client, watches);
 
         void Wake() => self.Tell(Step.Instance, ActorRefs.NoSender);
     }
@@ -92,10 +96,11 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private void Start()
     {
         var slot = snapshots.Start(effects);
+        replay.Begin();
         report.OnRestored();
         if (slot > 0)
             logger.Info("Group {0} goes on from the snapshot of slot {1}.", log.Group.Group, slot);
-        if (replica.InForce is { } inForce)
+        if (replica.Configurations.LastOrDefault(each => each.Slot <= learner.AppliedThrough) is { } inForce)
             Context.Parent.Tell(Applied(inForce.Configuration, inForce.Slot));
         output.BeginWatches();
         CarryOut(isRestored: slot > 0);
@@ -106,8 +111,14 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         retrier.End();
         compaction.Close();
         pace.Close();
-        if (isWhole && log.Board.State.Fault is null)
-            node.Board.LastCopy?.Keep(log.Group.Group, replica);
+        if (!isWhole || log.Board.State.Fault is not null || replay.IsPending)
+            return;
+        node.Board.LastCopy?.Keep(log.Group.Group, replica);
+        if (node.Board is { State: NodeState.Running, StopDeadlineMs: { } deadlineMs })
+        {
+            replay.Save();
+            snapshots.OnOrderlyStop(TimeSpan.FromMilliseconds(Math.Max(0, deadlineMs - node.Platform.NowMs)));
+        }
     }
 
     private ConfigurationApplied Applied(Configuration configuration, ulong slot) =>
@@ -137,14 +148,14 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         // The advice has no stack trace.
         if (stop.Reason is StopReason.VersionFailed or StopReason.RestoreFailed)
             logger.Error(stop.InnerException, "The state machine of group {0} has thrown an exception.", log.Group.Group);
-        StopServing(StopAdvice.Of(stop, log));
+        StopServing(StopAdvice.Of(stop, log), isWithheld: stop.Reason == StopReason.ReplayDiffers);
     }
 
     // The entry may be half applied. So no effect of this step is carried out, and nothing reads the replica until the supervisor stops
     // this actor.
-    private void StopServing(string fault)
+    private void StopServing(string fault, bool isWithheld = false)
     {
-        Context.Parent.Tell(new ReplicaStopped(fault));
+        Context.Parent.Tell(new ReplicaStopped(fault, isWithheld));
         Become(message => (message as LocalQuery)?.Question.Fail(new NotAppliedException(NotAppliedReason.NotMember, fault)));
     }
 
@@ -156,8 +167,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             case Delivery { Message: Trimmed } delivery when delivery.From == node.Self.Id && snapshots.AreUnreadable:
                 snapshots.RestartOrReportDamage();
                 return;
-            case Delivery { Message: StateDigest digest } delivery:
-                checks.On(delivery.From, digest);
+            case Delivery delivery when LogRouter.IsAboutReplica(delivery.Message):
+                OnAboutReplica(delivery.From, delivery.Message);
                 break;
             case Delivery delivery:
                 if (delivery.Message is Trimmed trimmed && delivery.From == node.Self.Id)
@@ -180,7 +191,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 learner.OnTimer(timer, node.Now, effects);
                 break;
             // The learner has restarted since the read began, and is still catching up.
-            case LocalQuery query when query.Slot > learner.AppliedThrough:
+            case LocalQuery query when query.Slot > learner.AppliedThrough || replay.IsPending:
                 query.Question.Fail(new NotAppliedException(
                     NotAppliedReason.NoQuorum,
                     "This node's learner has restarted and is catching up. Ask again in a moment, or ask another node."));
@@ -206,6 +217,9 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             case ReplicaChecks.CompareDigests:
                 checks.OnTimer();
                 break;
+            case ReplayCheck.PauseEnded:
+                replay.OnPauseEnded();
+                break;
             case Step:
                 break;
             default:
@@ -213,6 +227,26 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 break;
         }
         CarryOut();
+    }
+
+    private void OnAboutReplica(NodeId from, Message message)
+    {
+        switch (message)
+        {
+            case AcceptResults order when order.Boot == node.Board.Hearing.Boot:
+                replay.OnAccepted();
+                break;
+            case StateDigest digest when !replay.IsPending:
+                checks.On(from, digest);
+                break;
+            // The other node asks again, until a snapshot covers its slot.
+            case StateWanted wanted when !replay.IsPending && checks.OfferFor(wanted.Recorded) is { } offer:
+                if (learner.DurableThrough >= offer.Slot)
+                    log.Group.Send(from, "", offer);
+                else
+                    snapshots.Handle(new TakeSnapshot(), effects);
+                break;
+        }
     }
 
     private void Learn()
@@ -233,22 +267,28 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         // Before the callers get their results, so that their next commands meet the quota with this size.
         limits.Show(replica);
         report.OnStep();
-        checks.OnStep();
-        compaction.OnStep(effects);
+        if (!replay.IsPending)
+            checks.OnStep();
+        snapshots.OnStep(effects);
         pace.OnStepEnded();
         outbox.Add(effects, this);
         effects.Clear();
         compaction.ScheduleCheck();
         if (snapshots.HasArrived)
+        {
             CarryOut(Install());
-        else
-            output.Flush(isRestored);
+            return;
+        }
+        output.Flush(isRestored);
+        replay.OnStep();
     }
 
     private bool Install()
     {
+        var before = replica.AppliedSlot;
         if (!snapshots.Install(effects))
             return false;
+        replay.OnInstalled(before);
         report.OnRestored();
         output.BeginWatches();
         logger.Info("Group {0} was restored from another node's snapshot of slot {1}.", log.Group.Group, replica.AppliedSlot);
@@ -297,6 +337,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 break;
             case Diverged m:
                 checks.OnDiverged();
+                replay.OnDiverged();
                 Context.Parent.Tell(new ReplicaStopped(StopAdvice.Of(m, log)));
                 break;
             case Disagreement m:

@@ -66,4 +66,5 @@ internal sealed record PeerReached(NodeId Node, ulong Slot) : INoSerializationVe
 internal sealed record SnapshotDamaged(GroupId Group, ulong Slot, string Path, string? Mistake) : INoSerializationVerificationNeeded;
 
 /// <param name="Fault">Why the replica cannot go on, and what to do.</param>
-internal sealed record ReplicaStopped(string Fault) : INoSerializationVerificationNeeded;
+/// <param name="IsWithheld">True if its replay has differed, so that it may be released while the node runs.</param>
+internal sealed record ReplicaStopped(string Fault, bool IsWithheld = false) : INoSerializationVerificationNeeded;

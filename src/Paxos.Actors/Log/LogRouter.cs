@@ -18,6 +18,9 @@ internal sealed class LogRouter
     /// <summary>The supervisor holds it while it starts roles, because the first one may send to the last one at once.</summary>
     public Lock Gate { get; } = new();
 
+    /// <summary>True if the message goes to the learner's actor with either protocol, and no role of the protocol sees it.</summary>
+    public static bool IsAboutReplica(Message message) => message is StateDigest or StateWanted or StateOffered or AcceptResults;
+
     /// <param name="actor">Nobody: the role has stopped, and its messages are dropped.</param>
     public void Set(Role role, IActorRef actor)
     {
@@ -42,7 +45,7 @@ internal sealed class LogRouter
             if (!roles.TryGetValue(Role.Learner, out var learner))
                 return false;
             var (message, isOwn) = (delivery.Message, delivery.From == log.Group.Node.Self.Id);
-            if ((message is StateDigest ? Role.Learner : log.Protocol.ReceiverOf(message, isOwn, log.Votes)) is not { } role)
+            if ((IsAboutReplica(message) ? Role.Learner : log.Protocol.ReceiverOf(message, isOwn, log.Votes)) is not { } role)
                 return false;
             if (log.Protocol.ChosenIn(message) is { } chosen)
                 log.Board.Readiness.OnChosen(chosen, isFromPeer: !isOwn);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
@@ -24,6 +25,7 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     private readonly NodeContext node;
     private readonly GroupId group;
     private readonly FailureDetector detector;
+    private readonly LogGroup[] ofApps;
     private readonly RoundTrips trips = new();
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
@@ -39,7 +41,9 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
             node.Settings.FailureDetector.PatienceOf(groups),
             node.NewestRules,
             [.. node.Board.Logs.All.Select(log => new MachineVersion(log.Group, log.NewestVersion))]);
+        ofApps = [.. node.Board.Logs.All.Where(log => log.AppMachine is not null)];
         Follow(membership);
+        NoteWithheld();
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -86,8 +90,12 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     private bool OnRound()
     {
         Timers.StartSingleTimer(RoundDue.Instance, RoundDue.Instance, node.Settings.FailureDetector.Interval);
+        NoteWithheld();
         return detector.OnRound(effects);
     }
+
+    private void NoteWithheld() =>
+        detector.Withheld = new([.. ofApps.Where(log => log.Board.UncheckedUntil > 0).Select(log => log.Group)]);
 
     // A node that is not asked any more counts as silent from the next round on.
     [MemberNotNull(nameof(membership))]

@@ -177,6 +177,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case ChangeCall or TransferCall or PauseCall or ChangeRefused:
                 members.Forward(message);
                 break;
+            case AcceptOrder accept when Open.GetValueOrDefault(accept.Group) is { } open:
+                open.Log.Send(accept.To, accept.Order, open.Supervisor);
+                break;
             case SnapshotDamaged damaged:
                 Open.GetValueOrDefault(damaged.Group)?.Supervisor.Tell(damaged);
                 break;

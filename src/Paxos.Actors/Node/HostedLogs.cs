@@ -35,9 +35,11 @@ internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogG
         shared.Group.Hear(start.Current);
         var hasAcceptor = node.Settings.Self.Roles.HasFlag(NodeRoles.Acceptor);
         var life = new GroupLife(node.Self.Id, start, hasAcceptor, shared.Protocol, shared.Options.Retry);
-        // The same machine would diverge or stop again.
-        if (log.State.Fault is { } fault)
+        // The same machine would diverge or stop again. A replay that was not checked is repeated, because it may be released later.
+        if (log.State.Fault is { } fault && log.Board.UncheckedUntil == 0)
             life.StopServing(fault);
+        else
+            shared.Record?.Load();
         var client = log.Client.Result;
         var opening = log.Board.PublishOpening(life.State);
         var supervisor = context.ActorOf(LogSupervisor.Props(shared, life, opening, client), $"log-{log.Group}");

@@ -27,6 +27,10 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
     private IActorRef watches;
+
+    // Takes the learner's messages while the replica is withheld.
+    private IActorRef withheld = ActorRefs.Nobody;
+    private bool isWithheld;
     private NodeId lastLeader;
     private ulong started;
 
@@ -75,8 +79,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         }
     }
 
-    private IActorRef StartWatches() => Context.Watch(Context.ActorOf(
-        WatchesActor.Props(log.Settings, log.HistoryLimits, log.Audience, log.Group.Node.Settings.Buffers.Watches), "watches"));
+    private IActorRef StartWatches(string name = "watches") => Context.Watch(Context.ActorOf(
+        WatchesActor.Props(log.Settings, log.HistoryLimits, log.Audience, log.Group.Node.Settings.Buffers.Watches), name));
 
     private Props PropsOf(Role role) => role switch
     {
@@ -157,6 +161,9 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 children[Role.Learner].Props = PropsOf(Role.Learner);
                 Context.Stop(Learner);
                 break;
+            case Terminated terminated when terminated.ActorRef.Equals(withheld):
+                Withhold();
+                break;
             case Terminated terminated:
                 OnStopped(terminated.ActorRef);
                 break;
@@ -164,7 +171,11 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 Start(revive.Role);
                 break;
             case ReplicaStopped stopped:
+                isWithheld = stopped.IsWithheld;
                 StopServing(stopped.Fault);
+                break;
+            case ReplicaReleased:
+                ServeAgain();
                 break;
             case Fatal:
                 Context.Parent.Forward(message);
@@ -246,6 +257,24 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         watches.Tell(PoisonPill.Instance);
     }
 
+    private void Withhold()
+    {
+        withheld = Context.Watch(Context.ActorOf(WithheldReplicaActor.Props(log), $"withheld-{++started}"));
+        withheld.Tell(new ConnectivityChanged(life.Connectivity));
+        log.Router.Set(Role.Learner, withheld);
+    }
+
+    private void ServeAgain()
+    {
+        (withheld, isWithheld) = (ActorRefs.Nobody, false);
+        life.ServeAgain();
+        // The last actor may still be stopping.
+        watches = StartWatches($"watches-{++started}");
+        children[Role.Learner].Props = PropsOf(Role.Learner);
+        Start(Role.Learner);
+        Say(new Reinstate());
+    }
+
     void IHost.StartTimer(Protocol.Timer timer, TimeSpan min, TimeSpan max) => Timers.StartSingleTimer(timer, timer, min);
 
     void IHost.StopTimer(Protocol.Timer timer) => Timers.Cancel(timer);
@@ -273,6 +302,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
     {
         children[log.Protocol.Leading].Child?.Tell(changed);
         Learner.Tell(changed);
+        withheld.Tell(changed);
     }
 
     private void Say(Message message) => children[log.Protocol.Leading].Child?.Tell(new Delivery(self, "", message));
@@ -302,6 +332,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         // Without this role, the node does not know who leads.
         if (role == log.Protocol.Leading)
             OnDelivery(new Delivery(self, "", new LeaderIs(default, life.State.Ballot)));
+        if (isWithheld && role == Role.Learner)
+            Withhold();
         if (life.State.Fault is not null && role == Role.Learner)
             return;
         logger.Warning("Group {0}: the {1} stopped; it starts again in {2:F1} s.", log.Group.Group, child.Name, delay.TotalSeconds);

@@ -1,3 +1,4 @@
+using Paxos.Actors.Log;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Multi = Paxos.Protocol.MultiPaxos;
@@ -21,5 +22,6 @@ internal static class LogTraffic
     private static bool IsOfBoth(Message message) =>
         message is Submit or ConfirmRead or ReadConfirmed or Refused or Reconfigure or Transfer or Resign or LeaderIs or Entries or Trim
             or WhenApplied or Applied or InForce or Due or Missing or LogIsRead or Kept or Fetch or Trimmed or FetchSnapshot
-            or SnapshotChunk or StateDigest or Vouch or ReadRoute;
+            or SnapshotChunk or Vouch or ReadRoute or Reinstate
+        || LogRouter.IsAboutReplica(message);
 }

@@ -15,6 +15,7 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     private volatile ImmutableDictionary<NodeId, ulong> learned = ImmutableDictionary<NodeId, ulong>.Empty;
     private volatile bool hasEntries;
     private ulong snapshotSlot;
+    private ulong uncheckedUntil;
     private long stateBytes;
 
     public ReportedLogState Reported { get; } = new();
@@ -60,6 +61,10 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     /// <remarks>A stale slot names a file that may be deleted. The learner ignores a report about such a file.</remarks>
     public ulong SnapshotSlot => Volatile.Read(ref snapshotSlot);
 
+    /// <summary>The slot of a recorded digest that the replay has not matched yet, or 0. DigestRecord writes it.</summary>
+    /// <remarks>It is set before the group's first heartbeat. The learner itself withholds the replica, so a stale value serves nothing.</remarks>
+    public ulong UncheckedUntil => Volatile.Read(ref uncheckedUntil);
+
     /// <summary>Null until the learner starts. Only the learner's thread uses it, so it is never stale.</summary>
     public LogTimeEstimate? Time { get; private set; }
 
@@ -85,10 +90,13 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
 
     public void PublishSnapshot(ulong slot) => Volatile.Write(ref snapshotSlot, slot);
 
+    public void PublishUncheckedUntil(ulong slot) => Volatile.Write(ref uncheckedUntil, slot);
+
     public void PublishTime(LogTimeEstimate time) => Time = time;
 
     /// <summary>Concerns only the replica. <see cref="StatusBoard.WhyNotReady"/> adds the node's storage.</summary>
-    public string? WhyNotReady(NodeId self) => Readiness.WhyNotReady(State, self);
+    public string? WhyNotReady(NodeId self) => Readiness.WhyNotReady(State, self)
+        ?? (UncheckedUntil is > 0 and var slot ? $"This node checks its replay of group {group}, and has not reached slot {slot}." : null);
 
     /// <param name="Index">The number of commands that were applied since the cluster was formed.</param>
     /// <param name="TimeMs">The log's time after the last applied slot.</param>

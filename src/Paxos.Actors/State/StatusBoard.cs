@@ -23,6 +23,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
     private volatile Connectivity hearing = Connectivity.Nobody;
     private volatile MemberHistory history = new([], []);
     private volatile LastCopy? lastCopy;
+    private volatile Lazy<long>? stopDeadlineMs;
     private volatile bool startsOver;
 
     public NodeId Self => settings.Node;
@@ -90,6 +91,10 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
     /// <remarks>The request is in the data directory before this is set, so the next start obeys it after a stale false too.</remarks>
     public bool StartsOver => startsOver;
 
+    /// <summary>The time by which the actors must have ended. Null: there is no orderly stop. NodeShutdown writes it.</summary>
+    /// <remarks>It is set before the actors are told to stop. The time counts from when the first actor asks for it.</remarks>
+    public long? StopDeadlineMs => stopDeadlineMs?.Value;
+
     public void PublishGroups(LogGroups groups)
     {
         Memory = new GroupsMemory(settings.Log.Limits, [.. groups.All.Select(group => group.Group)]);
@@ -112,6 +117,8 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
         history = new MemberHistory(history.Named.Union(named), history.Removed.Union(removed));
 
     public void PublishLastCopy(LastCopy copy) => lastCopy = copy;
+
+    public void PublishOrderlyStop(Func<long> deadlineMs) => stopDeadlineMs = new Lazy<long>(deadlineMs);
 
     public void PublishStartsOver() => startsOver = true;
 

@@ -32,6 +32,7 @@ internal static class ConnectivityFormat
             new Pong(m.Round, m.Asker, m.Boot, m.Hears.Convert(BasicFormat.ToNodeId), m.Reports.Convert(report => new HeardNode(BasicFormat.ToNodeId(report.Node), report.Boot, report.Hears.Convert(BasicFormat.ToNodeId))), m.IsNew, m.Rules)
             {
                 LacksDecisions = m.LacksDecisions,
+                Withheld = m.Withheld.Convert(group => new GroupId(group)),
                 Versions = m.Versions.Convert(machine => new MachineVersion(new GroupId(machine.Group), machine.Newest)),
             },
         _ => null,
@@ -45,6 +46,7 @@ internal static class ConnectivityFormat
         IsNew = pong.IsNew,
         Rules = pong.Rules,
         LacksDecisions = pong.LacksDecisions,
+        Withheld = { pong.Withheld.Select(group => $"{group}") },
         Versions = { pong.Versions.Select(machine => new Proto.MachineVersion { Group = $"{machine.Group}", Newest = machine.Newest }) },
         Hears = { pong.Hears.Select(node => node.ToString()) },
         Reports =

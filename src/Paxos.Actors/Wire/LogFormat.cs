@@ -16,9 +16,17 @@ internal static class LogFormat
                     proto.Submit.Commands.Add(command.ToProto());
                 break;
             case StateDigest m:
-                proto.StateDigest = new Proto.StateDigest { Slot = m.Slot, Digest = m.Digest, WantsAnswer = m.WantsAnswer };
-                if (m.StateHash is { } hash)
-                    proto.StateDigest.StateHash = hash;
+                proto.StateDigest = ToProto(new ReplicaPrint(m.Slot, m.Digest, m.StateHash));
+                proto.StateDigest.WantsAnswer = m.WantsAnswer;
+                break;
+            case StateWanted m:
+                proto.StateWanted = ToProto(m.Recorded);
+                break;
+            case StateOffered m:
+                proto.StateOffered = new Proto.StateOffered { Slot = m.Slot, IsProven = m.IsProven };
+                break;
+            case AcceptResults m:
+                proto.AcceptResults = new Proto.AcceptResults { Boot = m.Boot };
                 break;
             case ConfirmRead m:
                 proto.ConfirmRead = new Proto.ConfirmRead { Id = m.Id, Vouched = m.IsVouched ? m.Vouched.ToProto() : null };
@@ -70,6 +78,10 @@ internal static class LogFormat
         MessageCase.Submit => new Submit(proto.Submit.Id, proto.Submit.Commands.Convert(BasicFormat.FromProto)),
         MessageCase.StateDigest when proto.StateDigest is var m =>
             new StateDigest(m.Slot, m.Digest, m.WantsAnswer) { StateHash = m.HasStateHash ? m.StateHash : null },
+        MessageCase.StateWanted when proto.StateWanted is var m =>
+            new StateWanted(new ReplicaPrint(m.Slot, m.Digest, m.HasStateHash ? m.StateHash : null)),
+        MessageCase.StateOffered => new StateOffered(proto.StateOffered.Slot, proto.StateOffered.IsProven),
+        MessageCase.AcceptResults => new AcceptResults(proto.AcceptResults.Boot),
         MessageCase.ConfirmRead when proto.ConfirmRead is var m =>
             new ConfirmRead(m.Id) { Vouched = m.Vouched?.FromProto() ?? Ballot.None },
         MessageCase.ReadConfirmed => new ReadConfirmed(proto.ReadConfirmed.Id, proto.ReadConfirmed.Slot),
@@ -101,4 +113,12 @@ internal static class LogFormat
     }
 
     public static NodeId ToNodeOrNobody(string id) => id is "" ? default : new NodeId(id);
+
+    private static Proto.StateDigest ToProto(ReplicaPrint print)
+    {
+        var proto = new Proto.StateDigest { Slot = print.Slot, Digest = print.Digest };
+        if (print.StateHash is { } hash)
+            proto.StateHash = hash;
+        return proto;
+    }
 }

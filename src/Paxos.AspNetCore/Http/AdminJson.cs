@@ -10,6 +10,8 @@ namespace Paxos.AspNetCore.Http;
 [JsonSerializable(typeof(BallotDocument))]
 [JsonSerializable(typeof(MemberRequest))]
 [JsonSerializable(typeof(PauseDocument))]
+[JsonSerializable(typeof(AcceptRequest))]
+[JsonSerializable(typeof(AcceptedDocument))]
 [JsonSerializable(typeof(InitDocument))]
 [JsonSerializable(typeof(LeaderRequest))]
 [JsonSerializable(typeof(ConfigurationDocument))]

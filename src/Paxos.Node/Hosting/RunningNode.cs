@@ -76,6 +76,7 @@ internal sealed class RunningNode : IAsyncDisposable
                 Activity = activity,
                 // The command answers a quarantine and a replaced disk itself, and a probe must not kill it meanwhile.
                 WhyRestartIsNeeded = () => paxos.WhenQuarantined.IsCompleted ? null : paxos.WhyRestartIsNeeded,
+                AcceptResults = paxos.AcceptResultsAsync,
                 Backup = paxos.BackupAsync,
                 LastCopy = paxos.BackupLastCopyAsync,
                 Users = users,

@@ -119,6 +119,8 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
             new ListRoutes(() => lists).Map(app, new RetirementRoute(() => lists, audit));
         if (setup.Members is { } members)
             new MemberRoutes(() => members, () => decisions.Status, audit).Map(app);
+        if (setup.AcceptResults is { } accept)
+            new AcceptResultsRoute(accept, audit).Map(app);
         CallerRoute.Map(app);
         if (setup.Users is { } users)
             new UserRoutes(users, setup.Registers, audit).Map(app);

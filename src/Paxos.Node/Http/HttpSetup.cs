@@ -28,6 +28,9 @@ internal sealed record HttpSetup(HostPort Listen, IDecisions Decisions, IRegiste
     /// <inheritdoc cref="StatusRoutes.WhyRestartIsNeeded"/>
     public Func<string?> WhyRestartIsNeeded { get; init; } = () => null;
 
+    /// <inheritdoc cref="Actors.PaxosExtension.AcceptResultsAsync"/>
+    public Func<string, CancellationToken, Task<IReadOnlyList<string>>>? AcceptResults { get; init; }
+
     /// <summary>Writes a backup to a stream.</summary>
     public Func<Stream, CancellationToken, Task>? Backup { get; init; }
 

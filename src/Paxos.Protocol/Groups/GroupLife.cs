@@ -112,6 +112,9 @@ internal sealed class GroupLife
     /// <summary>Refuses all calls from here on. The acceptor goes on, because it does not use the state machine.</summary>
     public void StopServing(string fault) => State = State with { Fault = fault };
 
+    /// <summary>Ends <see cref="StopServing"/>, because the node starts a replica again.</summary>
+    public void ServeAgain() => State = State with { Fault = null };
+
     // A late group that has begun with the only founder keeps each write on one disk, until it has followed the members.
     private void Learn(Configuration configuration)
     {

@@ -14,6 +14,9 @@ internal static class LogRules
     /// <summary>The lowest number that a node runs. A leader brings it into force before any command, so no caller asks for it.</summary>
     public const ulong Oldest = 13;
 
+    /// <summary>A node that supports this number can read <see cref="StateWanted"/>.</summary>
+    public const ulong StatesAreOffered = 14;
+
     /// <summary>The highest number that this release supports.</summary>
     public const ulong Newest = 14;
 }

@@ -85,10 +85,16 @@ internal sealed record Transfer(ulong Id, NodeId To) : Message
     public override string ToString() => $"Transfer({To})";
 }
 
-/// <summary>To the local proposer. This node must never lead again, because its replica has diverged or stopped.</summary>
+/// <summary>To the local proposer. This node must not lead, because its replica has diverged or stopped.</summary>
 internal sealed record Resign : Message
 {
     public override string ToString() => "Resign";
+}
+
+/// <summary>To the local proposer. It ends a <see cref="Resign"/>, because the node has a replica again.</summary>
+internal sealed record Reinstate : Message
+{
+    public override string ToString() => "Reinstate";
 }
 
 /// <summary>To the local clients. Default: there is no leader, or it is unreachable.</summary>

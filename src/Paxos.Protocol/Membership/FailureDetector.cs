@@ -27,6 +27,9 @@ internal sealed record Pong(
     /// <summary>The versions of those groups in <see cref="Ping.Versioned"/> that the sender hosts.</summary>
     public EquatableArray<MachineVersion> Versions { get; init; }
 
+    /// <summary>The groups whose replay on the sender has not passed its check. No version of their machines may come into force.</summary>
+    public EquatableArray<GroupId> Withheld { get; init; }
+
     /// <summary>Returns the process of this node that the sender last heard, or 0.</summary>
     public ulong BootOf(NodeId node)
     {
@@ -47,6 +50,9 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
     /// <summary>The newest <see cref="Log.LogRules"/> that this process supports.</summary>
     public ulong Rules { get; init; }
 
+    /// <inheritdoc cref="HeardNode.Boot"/>
+    public ulong Boot { get; init; }
+
     /// <summary>The state machines of this process that have a version above 0.</summary>
     public EquatableArray<MachineVersion> Versions { get; init; }
 
@@ -60,6 +66,9 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
 
     /// <inheritdoc cref="Pong.LacksDecisions"/>
     public bool LacksDecisions(NodeId node) => Heard.TryGetValue(node, out var pong) && pong.LacksDecisions;
+
+    /// <summary>Returns true if the group is among the node's <see cref="Pong.Withheld"/> ones.</summary>
+    public bool Withholds(NodeId node, GroupId group) => Heard.TryGetValue(node, out var pong) && pong.Withheld.AsSpan().Contains(group);
 
     /// <summary>Returns true if a node has finished its copy of the decisions since the earlier view.</summary>
     public bool HasCopyEnded(Connectivity before) => Heard.Keys.Any(node => before.LacksDecisions(node) && !LacksDecisions(node));
@@ -117,10 +126,14 @@ internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulo
     /// <param name="BrokenThrough">The last round in which the connection was broken.</param>
     private readonly record struct Answer(ulong Round, Pong Pong, ulong Lateness, ulong BrokenThrough);
 
-    public Connectivity View { get; private set; } = Connectivity.Nobody with { Rules = rules, Versions = new([.. Versioned(hosted)]) };
+    public Connectivity View { get; private set; } =
+        Connectivity.Nobody with { Boot = boot, Rules = rules, Versions = new([.. Versioned(hosted)]) };
 
     /// <inheritdoc cref="Pong.LacksDecisions"/>
     public bool LacksDecisions { get; set; }
+
+    /// <inheritdoc cref="Pong.Withheld"/>
+    public EquatableArray<GroupId> Withheld { get; set; }
 
     public void SetPeers(IEnumerable<NodeId> nodes)
     {
@@ -160,6 +173,7 @@ internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulo
                     rules)
                 {
                     LacksDecisions = LacksDecisions,
+                    Withheld = Withheld,
                     Versions = ping.Versioned.Count == 0 ? default : VersionsOf(ping.Versioned),
                 });
                 return false;

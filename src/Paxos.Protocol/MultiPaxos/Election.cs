@@ -94,6 +94,12 @@ internal sealed class Election(GroupView group, LogOptions options)
 
     public void Resign() => isResigned = true;
 
+    public void Reinstate(Effects effects)
+    {
+        isResigned = false;
+        Judge(effects);
+    }
+
     public void Judge(Effects effects)
     {
         if (!group.HearsQuorum)

@@ -154,6 +154,9 @@ internal sealed class Proposer : ILeadingRole
                 if (own is not null)
                     StepDown(effects);
                 break;
+            case Reinstate when from == self:
+                election.Reinstate(effects);
+                break;
             case TakeOver m when own is null && m.Ballot >= election.Highest && election.MayStand:
                 Stand(effects);
                 break;

@@ -81,6 +81,8 @@ internal sealed class Election(GroupView group, ServerLog log, LogOptions option
 
     public void Resign() => isResigned = true;
 
+    public void Reinstate() => isResigned = false;
+
     /// <summary>Starts or stops the election timeout.</summary>
     /// <param name="isBusy">True if this server leads.</param>
     public void Judge(bool isBusy, Effects effects)

@@ -167,6 +167,9 @@ internal sealed class Server : ILeadingRole, IStoredLog
             case Resign when from == self:
                 voting.Resign(effects);
                 break;
+            case Reinstate when from == self:
+                voting.Reinstate(effects);
+                break;
             default:
                 OnRequest(from, message, now, effects);
                 break;

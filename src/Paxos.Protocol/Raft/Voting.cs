@@ -58,6 +58,12 @@ internal sealed class Voting(GroupView group, ServerLog log, LogOptions options,
         StepDown(effects);
     }
 
+    public void Reinstate(Effects effects)
+    {
+        election.Reinstate();
+        Judge(effects);
+    }
+
     public void StepDown(Effects effects)
     {
         isInTheWay |= IsLeading;

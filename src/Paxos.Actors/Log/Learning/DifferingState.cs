@@ -53,14 +53,21 @@ internal sealed class DifferingState
         inResults = new DifferenceMark(Snapshots, ".results-differ");
         if (since is null)
             inResults.Clear();
+        // A file that cannot be read matches no state, so it is kept.
         if (Saved() is (var saved, { } path))
-            unmatched = (saved, DigestIn(path));
+            unmatched = (saved, SnapshotFiles.StateIn(path)?.Digest);
         ShowAside();
     }
+
+    /// <summary>True from a difference in results or in the hash until a majority agrees with the replica.</summary>
+    public bool IsUnsettled => since is not null || inHash.Slot is not null;
 
     private SnapshotFiles Snapshots => log.Snapshots;
 
     private bool MayBeOnlyInHash => inResults.Slot is null && replica.StateHashAt(replica.AppliedSlot) is not null;
+
+    /// <summary>Returns true if the replica's results have differed from others, and no majority has agreed with it since.</summary>
+    public static bool HasDiffered(SnapshotFiles snapshots) => snapshots.Beside(Differs) is not [];
 
     /// <summary>Another replica differs. This one still serves, so it saves its state in the background.</summary>
     /// <param name="isOnlyInState">True: no result depends on the difference yet, so the empty file .hash-differs is enough.</param>
@@ -219,20 +226,6 @@ internal sealed class DifferingState
     }
 
     private (ulong Slot, string? Path) Saved() => Snapshots.Beside(Differs).Find(file => new FileInfo(file.Path).Length > 0);
-
-    // A file that cannot be read matches no state, so it is kept.
-    private static ulong? DigestIn(string path)
-    {
-        try
-        {
-            using var stream = new SnapshotReader(SnapshotFiles.Open(path));
-            return ReplicaSnapshot.ReadState(stream).Digest;
-        }
-        catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
 
     private void Forget(string? but)
     {

@@ -17,6 +17,7 @@ internal sealed class LearnerOutput
     private readonly LogContext log;
     private readonly Learner learner;
     private readonly Replica replica;
+    private readonly CheckedReplay replay;
     private readonly LearnerPace pace;
     private readonly IActorRef client;
     private readonly IActorRef watches;
@@ -24,8 +25,13 @@ internal sealed class LearnerOutput
     private readonly List<Completed> completed = [];
     private readonly List<Notified> notified = [];
 
-    public LearnerOutput(LogContext log, Learner learner, Replica replica, LearnerPace pace, IActorRef client, IActorRef watches)
+    // False until the watches have got the replica's history, which they do only after the replay has passed its check.
+    private bool haveWatchesBegun;
+
+    public LearnerOutput(
+        LogContext log, Learner learner, Replica replica, CheckedReplay replay, LearnerPace pace, IActorRef client, IActorRef watches)
     {
+        this.replay = replay;
         (this.log, this.learner, this.replica, this.pace, this.client, this.watches) = (log, learner, replica, pace, client, watches);
         time = new LogTimeEstimate(() => log.Group.Node.Now);
         log.Board.PublishTime(time);
@@ -39,6 +45,13 @@ internal sealed class LearnerOutput
     /// <param name="isRestored">True if the step has restored a snapshot.</param>
     public void Flush(bool isRestored)
     {
+        if (replay.IsPending)
+            completed.Clear();
+        if (!haveWatchesBegun)
+        {
+            notified.Clear();
+            BeginWatches();
+        }
         var applied = learner.AppliedThrough;
         if (applied != log.Board.Applied || completed.Count > 0 || isRestored)
             client.Tell(new AppliedHere(applied, completed.Count > 0 ? completed.ToArray() : [], isRestored));
@@ -57,6 +70,9 @@ internal sealed class LearnerOutput
     /// <summary>Lets the watches go on from the history of a replica that has just started or was restored.</summary>
     public void BeginWatches()
     {
+        if (replay.IsPending)
+            return;
+        haveWatchesBegun = true;
         var (wholeAfter, items) = replica.History;
         watches.Tell(new WatchesBegin(replica.Index, wholeAfter, items));
     }
@@ -65,13 +81,22 @@ internal sealed class LearnerOutput
     public void On(NumbersSkipped skipped)
     {
         notified.Clear();
-        watches.Tell(new WatchesBegin(skipped.Index, skipped.Index, []));
+        if (haveWatchesBegun)
+            watches.Tell(new WatchesBegin(skipped.Index, skipped.Index, []));
     }
 
-    public void On(BeginWatch begin) =>
-        watches.Tell(new AddWatcher(begin.Watcher, replica.Index, replica.Query(machine => begin.Watcher.Read(machine, replica.Index))));
+    /// <summary>Answers only after <see cref="BeginWatches"/>, which makes the waiting watches ask again.</summary>
+    public void On(BeginWatch begin)
+    {
+        if (haveWatchesBegun)
+            watches.Tell(new AddWatcher(begin.Watcher, replica.Index, replica.Query(machine => begin.Watcher.Read(machine, replica.Index))));
+    }
 
-    public void TellProgress() => watches.Tell(new ProgressHere(replica.Index));
+    public void TellProgress()
+    {
+        if (haveWatchesBegun)
+            watches.Tell(new ProgressHere(replica.Index));
+    }
 
     public void On(Connectivity view) =>
         time.OnConnectivity((replica.InForce?.Configuration ?? log.First).IsQuorumHeard(log.Group.Node.Self.Id, view.Hears));

@@ -21,6 +21,7 @@ internal sealed class LearnerSnapshots
     private readonly LogContext log;
     private readonly Learner learner;
     private readonly Replica replica;
+    private readonly CheckedReplay replay;
     private readonly DifferingState differing;
     private readonly LogCompaction compaction;
     private readonly IActorContext context;
@@ -29,12 +30,17 @@ internal sealed class LearnerSnapshots
     private readonly SnapshotStore store;
     private readonly SnapshotKeeper keeper;
     private readonly SnapshotRepair repair;
+    private readonly StopSnapshots atStop;
     private long beganAt;
+
+    // A snapshot was wanted before the replica could be saved.
+    private bool isPostponed;
 
     public LearnerSnapshots(
         LogContext log,
         Learner learner,
         Replica replica,
+        CheckedReplay replay,
         DifferingState differing,
         LogCompaction compaction,
         IActorContext context,
@@ -42,8 +48,9 @@ internal sealed class LearnerSnapshots
         ILoggingAdapter logger)
     {
         (this.log, this.learner, this.replica, this.differing, this.compaction) = (log, learner, replica, differing, compaction);
-        (this.context, this.timers, this.logger) = (context, timers, logger);
-        store = new SnapshotStore(log, differing, context.Self, logger);
+        (this.replay, this.context, this.timers, this.logger) = (replay, context, timers, logger);
+        atStop = new StopSnapshots(log, replica, logger);
+        store = new SnapshotStore(log, differing.KeepAside, context.Self, logger);
         keeper = new SnapshotKeeper(learner, replica, store, Serve);
         repair = new SnapshotRepair(log, logger);
     }
@@ -54,14 +61,37 @@ internal sealed class LearnerSnapshots
     /// <summary>True if the learner must call <see cref="Install"/> in this step.</summary>
     public bool HasArrived => keeper.HasArrived;
 
+    /// <summary>False while the replay is unchecked, or the replica is ahead of the learner. The log is not compacted then.</summary>
+    public bool MayWrite => !replay.IsPending && learner.AppliedThrough >= replica.AppliedSlot;
+
     /// <summary>Restores the newest snapshot. Returns its slot, or 0 if there is none.</summary>
     public ulong Start(Effects effects)
     {
         SnapshotStore.WarmUp(replica.FreezeWithHistory);
-        var slot = keeper.Start(effects);
-        repair.OnLoaded(slot);
+        if (!atStop.TryStart(learner, effects))
+            keeper.Start(effects);
+        atStop.OnRestored();
+        repair.OnLoaded(learner.DurableThrough);
         store.Notices.ForgetFailedWrite();
-        return slot;
+        return replica.AppliedSlot;
+    }
+
+    /// <summary>Call this after each step of the learner, before its effects are carried out.</summary>
+    public void OnStep(Effects effects)
+    {
+        if (!MayWrite)
+            return;
+        if (isPostponed)
+            effects.Tell(new SnapshotWanted(learner.AppliedThrough));
+        isPostponed = false;
+        compaction.OnStep(effects);
+    }
+
+    /// <summary>Saves the machine at an orderly stop, unless its state is in doubt.</summary>
+    public void OnOrderlyStop(TimeSpan within)
+    {
+        if (!replay.IsPending && !differing.IsUnsettled)
+            atStop.Write(within);
     }
 
     /// <summary>Restarts the learner if another try may read a snapshot. Otherwise, reports the damage to its supervisor.</summary>
@@ -102,8 +132,15 @@ internal sealed class LearnerSnapshots
     /// <summary>Carries out an effect about snapshots, and ignores any other.</summary>
     public void On(Effect.Told told)
     {
+        if (told is SnapshotWanted && !MayWrite)
+        {
+            isPostponed = true;
+            return;
+        }
         if (told is SnapshotWanted)
         {
+            if (!log.Memory.IsCompacting)
+                atStop.OnOrdinaryBegun();
             beganAt = log.Group.Node.Platform.Time.GetTimestamp();
             compaction.OnSnapshotWanted();
         }
@@ -116,6 +153,9 @@ internal sealed class LearnerSnapshots
         if (!keeper.Install(effects))
             return false;
         OnDurable(replica.AppliedSlot);
+        // The replica's own state is replaced, even if it was newer.
+        atStop.DeleteThrough(ulong.MaxValue);
+        atStop.OnRestored();
         return true;
     }
 
@@ -131,6 +171,8 @@ internal sealed class LearnerSnapshots
         log.Board.Reported.Counts.Snapshots.Add();
         log.Board.Reported.Counts.SnapshotBytes.Add(written.Bytes);
         OnDurable(Math.Max(written.Slot, log.Board.SnapshotSlot));
+        atStop.OnOrdinaryWritten();
+        atStop.DeleteThrough(written.Slot);
         differing.OnOwnSnapshot(written.Slot);
         keeper.OnWritten(written.Slot, written.Bytes, effects);
     }

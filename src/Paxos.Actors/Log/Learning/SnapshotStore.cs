@@ -9,7 +9,8 @@ namespace Paxos.Actors.Log;
 internal sealed record SnapshotWritten(ulong Slot, long Bytes, Exception? Mistake) : INoSerializationVerificationNeeded;
 
 /// <summary>Keeps the snapshots of one log in files. A background thread writes them.</summary>
-internal sealed class SnapshotStore(LogContext log, DifferingState differing, IActorRef learner, ILoggingAdapter logger) : ISnapshotStore
+/// <param name="onReplacing">Called before the snapshot of another node replaces the state.</param>
+internal sealed class SnapshotStore(LogContext log, Action onReplacing, IActorRef learner, ILoggingAdapter logger) : ISnapshotStore
 {
     public SnapshotNotices Notices { get; } = new(log, logger);
 
@@ -91,10 +92,10 @@ internal sealed class SnapshotStore(LogContext log, DifferingState differing, IA
 
     /// <exception cref="StateNotKeptException">The replica's own state must stay.</exception>
     public bool Accept(ulong slot, Action<Stream> restore) =>
-        log.Snapshots.Accept(slot, StopsIfItFails(restore), OnReceivedDamaged, onIntact: differing.KeepAside);
+        log.Snapshots.Accept(slot, StopsIfItFails(restore), OnReceivedDamaged, onIntact: onReplacing);
 
-    // The checksums of the file have matched, so the same code would fail again. Only the disk and the memory may recover.
-    private static Action<Stream> StopsIfItFails(Action<Stream> restore) => snapshot =>
+    /// <summary>The checksums of the file have matched, so the same code would fail again. Only the disk and the memory may recover.</summary>
+    public static Action<Stream> StopsIfItFails(Action<Stream> restore) => snapshot =>
     {
         try
         {

@@ -1,3 +1,4 @@
+using Paxos.Actors.Storage;
 using Paxos.Protocol.Log;
 using Paxos.Remoting;
 
@@ -32,6 +33,7 @@ internal static class StopAdvice
             + $"({log.Snapshots.Names}) to another directory, and start it. "
             + "If this node is right, or no majority agrees, stop all nodes, choose the right one to keep its snapshots, move those of the "
             + "others, and start all. "
+            + $"If a node then withholds the replay of the fixed release, run 'paxos accept-results {log.Group.Group}'. "
             + "If it differs even then, the nodes have applied different entries, because a disk has lost acknowledged writes. "
             + "Then keep a copy of this node's data directory, which may hold those writes, and replace the node while a majority serves.";
     }
@@ -60,9 +62,18 @@ internal static class StopAdvice
                 $"At slot {slot}, group {group} uses version {stop.Version} of its state machine, but the NewestVersion of this node is "
                 + $"{log.NewestVersion}. {Stopped} A version that is in force cannot be rolled back. Start the node with a release and a "
                 + $"configuration that offer this version, and it continues from there. {ByHand}",
+            StopReason.ReplayDiffers =>
+                $"Up to slot {slot}, the replay of group {group} gives other results or another state than this node had before. "
+                + $"{log.Record!.Cause} {(log.HasAssumedSettings ? AssumedSettings : "")}"
+                + "The node withholds its replica, but keeps its log and its vote, and takes the state of a replica "
+                + $"that has the earlier results if there is one. To keep those results, start the earlier release again. {ByHand} "
+                + $"To replace them with the new ones, run 'paxos accept-results {group}', or stop the node and delete {log.Record.Path}.",
             StopReason.RestoreFailed =>
                 $"This node cannot restore an intact snapshot of group {group}: {Describe(stop.InnerException!)} {Stopped} "
-                + $"Keep the snapshots, and start the node with a release that reads them. {ByHand}",
+                + $"Keep the snapshots, and start the node with a release that reads them. {ByHand}"
+                + (log.Snapshots.Beside(SnapshotFiles.AtStop) is [var (_, path), ..]
+                    ? $" If you roll back the release that has written {path}, move that file away, and the node replays its log instead."
+                    : ""),
             _ =>
                 $"At slot {slot} of group {group}, UseVersion({stop.Version}) has failed: {Describe(stop.InnerException!)} {Stopped} "
                 + $"Start it with a release of the app that fixes this, and it continues from there. {ByHand}",

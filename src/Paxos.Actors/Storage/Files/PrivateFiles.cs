@@ -18,6 +18,15 @@ internal static class PrivateFiles
         return new FileStream(path, options);
     }
 
+    /// <summary>Replaces the content of a small file in place and without a sync, so that a crash finds the old content or the new one.</summary>
+    public static void Overwrite(string path, ReadOnlySpan<byte> bytes)
+    {
+        using var file = Open(path, FileMode.OpenOrCreate, FileShare.ReadWrite | FileShare.Delete);
+        file.Write(bytes);
+        if (file.Length > bytes.Length)
+            file.SetLength(bytes.Length);
+    }
+
     /// <summary>Missing parents get the usual mode, because other programs may share them.</summary>
     public static void CreateDirectory(string path)
     {

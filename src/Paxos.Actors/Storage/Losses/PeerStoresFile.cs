@@ -68,14 +68,7 @@ internal sealed class PeerStoresFile
                 return;
             (bytes, isDirty) = (Encode(), false);
         }
-        CleanUp.Try(() =>
-        {
-            // In place, so that a crash finds the old content or the new one.
-            using var file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileShare.ReadWrite | FileShare.Delete);
-            file.Write(bytes);
-            if (file.Length > bytes.Length)
-                file.SetLength(bytes.Length);
-        });
+        CleanUp.Try(() => PrivateFiles.Overwrite(path, bytes));
     }
 
     private static Announcement? Parse(string line) =>

@@ -20,6 +20,9 @@ internal sealed class SnapshotFiles : IDisposable
     /// <summary>The ballot in such a snapshot. Every ballot of the new cluster is higher.</summary>
     public static readonly Ballot BallotOfBackup = new(1, default);
 
+    /// <summary>The suffix of the snapshot of an orderly stop, which lies <see cref="Beside"/> the ordinary ones.</summary>
+    public const string AtStop = ".stop";
+
     private const int Kept = 2;
     private const int ScrubBytes = 16 * 1024;
     private const string Extension = ".snapshot";
@@ -50,6 +53,7 @@ internal sealed class SnapshotFiles : IDisposable
         this.node = node;
         closed = closing.Token;
         incoming = Path.Combine(directory, $"{group}.incoming");
+        Digest = new DigestFile(Path.Combine(directory, $"{group}.digest"));
         PrivateFiles.CreateDirectory(directory);
         // Deletes files that a killed process has left incomplete.
         File.Delete(incoming);
@@ -58,7 +62,10 @@ internal sealed class SnapshotFiles : IDisposable
     }
 
     /// <summary>For an operator. It has no wildcard, because "stock-*" also matches the files of a group "stock-eu".</summary>
-    public string Names => $"the files {Path.Combine(directory, $"{group}-N{Extension}")}, where N is a number";
+    public string Names =>
+        $"the files {Path.Combine(directory, $"{group}-N{Extension}")} and {group}-N{Extension}{AtStop}, where N is a number";
+
+    public DigestFile Digest { get; }
 
     /// <summary>
     /// Any thread may call this method. One write waits for the other, because a learner that was stopped may still be writing.
@@ -78,25 +85,29 @@ internal sealed class SnapshotFiles : IDisposable
     }
 
     /// <summary>Writes a state to a file that is no snapshot of the node, because its name has this suffix.</summary>
-    public void WriteBeside(ulong slot, string suffix, ISnapshotView view)
+    public void WriteBeside(ulong slot, string suffix, ISnapshotView view, CancellationToken ct = default)
     {
         lock (writing)
-            WriteFile(slot, PathOf(slot) + suffix, view);
+        {
+            closed.ThrowIfCancellationRequested();
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(closed, ct);
+            WriteFile(slot, PathOf(slot) + suffix, view, either.Token);
+        }
     }
 
     /// <summary>Returns the files whose names are that of a snapshot and this suffix, the newest first.</summary>
     public List<(ulong Slot, string Path)> Beside(string suffix) =>
         [.. Slots(Extension + suffix).Select(slot => (slot, PathOf(slot) + suffix))];
 
-    private long WriteFile(ulong slot, string path, ISnapshotView view)
+    private long WriteFile(ulong slot, string path, ISnapshotView view, CancellationToken ct)
     {
-        closed.ThrowIfCancellationRequested();
+        ct.ThrowIfCancellationRequested();
         long size;
         var next = PathOf(slot) + Unfinished;
         try
         {
             using (var file = PrivateFiles.Open(next, FileMode.Create))
-            using (var stream = new SnapshotWriter(file, new SnapshotHeader(cluster, group, node, slot), () => files.Sync(file.SafeFileHandle, next), closed))
+            using (var stream = new SnapshotWriter(file, new SnapshotHeader(cluster, group, node, slot), () => files.Sync(file.SafeFileHandle, next), ct))
             {
                 view.Write(stream);
                 stream.Complete();
@@ -115,7 +126,7 @@ internal sealed class SnapshotFiles : IDisposable
 
     private long WriteNext(ulong slot, ISnapshotView view)
     {
-        var size = WriteFile(slot, PathOf(slot), view);
+        var size = WriteFile(slot, PathOf(slot), view, closed);
         foreach (var old in Slots().Skip(Kept))
         {
             if (served.TryGetValue(old, out var at) && time.GetElapsedTime(at) < ServedFor)
@@ -144,11 +155,27 @@ internal sealed class SnapshotFiles : IDisposable
             tried.Add(slot);
             if (!TryRestore(slot, restore, damaged))
                 continue;
-            // The log is trimmed up to this snapshot, whose writer may have failed to sync the directory.
-            files.SyncDirectory(directory);
+            SyncDirectory();
             return slot;
         }
         return 0;
+    }
+
+    /// <summary>Call this before the log is trimmed up to a snapshot of an earlier process, which may have failed to sync.</summary>
+    public void SyncDirectory() => files.SyncDirectory(directory);
+
+    /// <summary>Reads the beginning of a snapshot. Returns null if that part is damaged or unreadable.</summary>
+    public static ReplicaState? StateIn(string path)
+    {
+        try
+        {
+            using var stream = new SnapshotReader(Open(path));
+            return ReplicaSnapshot.ReadState(stream);
+        }
+        catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 
     public long SizeOf(ulong slot) => new FileInfo(PathOf(slot)) is { Exists: true } file ? file.Length : 0;
@@ -234,10 +261,10 @@ internal sealed class SnapshotFiles : IDisposable
         }
     }
 
-    // Checks the whole file before any state is replaced.
-    private bool TryRestore(ulong slot, Action<Stream> restore, Action<string, Exception> damaged)
+    /// <summary>Checks the whole file before any state is replaced. Returns false if it is damaged.</summary>
+    public bool TryRestore(ulong slot, Action<Stream> restore, Action<string, Exception> damaged, string suffix = "")
     {
-        var path = PathOf(slot);
+        var path = PathOf(slot) + suffix;
         if (Mistake(path, cluster, group, slot) is { } mistake)
         {
             // A file that was deleted after it was listed is not damaged.
@@ -313,7 +340,7 @@ internal sealed class SnapshotFiles : IDisposable
             var path = PathOf(slot);
             try
             {
-                using var original = Open(path);
+                using var original = Open(File.Exists(path) ? path : path + AtStop);
                 using var copy = PrivateFiles.Open(path + Unfinished, FileMode.Create);
                 original.CopyTo(copy);
                 copy.Flush();

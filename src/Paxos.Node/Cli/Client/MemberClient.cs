@@ -38,6 +38,13 @@ internal sealed class MemberClient(NodeClient node)
         state => new Answer.Document<PauseDocument>(state),
         ct);
 
+    public Task<Answer> AcceptAsync(Uri endpoint, AcceptRequest request, CancellationToken ct) => SendAsync(
+        endpoint.At(AcceptResultsRoute.Path),
+        JsonContent.Create(request, AdminJson.Http.AcceptRequest),
+        AdminJson.Http.AcceptedDocument,
+        result => new Answer.Document<AcceptedDocument>(result),
+        ct);
+
     private async Task<Answer> SendAsync<T>(
         Uri target, HttpContent? content, JsonTypeInfo<T> type, Func<T, Answer> done, CancellationToken ct)
         where T : class

@@ -108,6 +108,7 @@ internal static class CommandLine
         MembersCommand.Create(),
         MembersCommand.Leader(),
         HealingCommand.Create(),
+        AcceptResultsCommand.Create(),
         UsersCommand.Create(),
         BackupCommands.Backup(),
         BackupCommands.Restore(),

@@ -16,6 +16,7 @@ namespace Paxos.Node.Cli;
 [JsonSerializable(typeof(LeaderDocument))]
 [JsonSerializable(typeof(HealingDocument))]
 [JsonSerializable(typeof(PauseDocument))]
+[JsonSerializable(typeof(AcceptedDocument))]
 [JsonSerializable(typeof(InitDocument))]
 [JsonSerializable(typeof(ImportReport))]
 [JsonSerializable(typeof(TokenReport))]

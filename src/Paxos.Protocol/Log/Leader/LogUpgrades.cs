@@ -29,7 +29,10 @@ internal sealed class LogUpgrades(GroupView group, LogOptions options, Applied a
 
     private bool IsVersionDue =>
         rules >= LogRules.Oldest && View.Versions.Count > 0 && View.OwnVersionOf(options.Group) > version
-        && SupportedVersion > version;
+        && SupportedVersion > version && !IsAnyReplicaWithheld;
+
+    // The remedy for such a replica may be the earlier release, which lacks the version. The leader has passed its own check.
+    private bool IsAnyReplicaWithheld => group.Configuration.Everyone.Any(node => View.Withholds(node, options.Group));
 
     /// <summary>Returns true if the node can apply the log, as far as its heartbeats tell.</summary>
     public bool AreSupportedBy(NodeId node) =>

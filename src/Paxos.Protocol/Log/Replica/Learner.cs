@@ -70,13 +70,14 @@ internal class Learner(
 
     /// <param name="snapshotThrough">The slot of the snapshot that the consumer was restored from, or 0.</param>
     /// <param name="inForce">The configuration in force after that slot, or null for the first one.</param>
-    public void Start(ulong snapshotThrough, InForce? inForce, Effects effects, long bytes = 0)
+    /// <param name="at">The highest ballot of the batches in the snapshot. Null: that of the consumer, which is not ahead of it.</param>
+    public void Start(ulong snapshotThrough, InForce? inForce, Effects effects, long bytes = 0, Ballot? at = null)
     {
         Adopt(inForce);
         snapshots.LastBytes = bytes;
         AppliedThrough = snapshotThrough;
         durableThrough = snapshotThrough;
-        durableAt = consumer.Ballot;
+        durableAt = at ?? consumer.Ballot;
         snapshots.BeginAt(snapshotThrough);
         if (!keepsLog)
             return;

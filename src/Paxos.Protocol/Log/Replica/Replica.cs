@@ -241,7 +241,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         TimeOrigin = (AppliedSlot, 0);
         configurations.Clear();
         configurations.AddRange(state.Configurations);
-        digest.Restore(state.Digest, state.Marks);
+        digest.Restore(AppliedSlot, state.Digest, state.Marks);
         machine.NeedsParameters = rules.SnapshotsNeedParameters;
         machine.Restore(snapshot);
         machine.OnRestored(Index);

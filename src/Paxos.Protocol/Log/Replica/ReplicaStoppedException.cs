@@ -15,6 +15,9 @@ internal enum StopReason
 
     /// <summary>The state machine cannot restore an intact snapshot.</summary>
     RestoreFailed,
+
+    /// <summary>The replay has computed something else than an earlier replica of this node, see <see cref="CheckedReplay"/>.</summary>
+    ReplayDiffers,
 }
 
 /// <summary>

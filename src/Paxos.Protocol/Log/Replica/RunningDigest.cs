@@ -81,10 +81,11 @@ internal sealed class RunningDigest(int interval)
         Newest = null;
     }
 
-    public void Restore(ulong digest, IEnumerable<(ulong Slot, ulong Digest)> kept)
+    public void Restore(ulong slot, ulong digest, IEnumerable<(ulong Slot, ulong Digest)> kept)
     {
         Digest = digest;
         recent.Clear();
+        KeepRecent(slot);
         marks.Clear();
         foreach (var mark in kept)
             marks.Enqueue(mark);

@@ -58,8 +58,7 @@ public sealed class ChangedSettingsSpec
     public Task After_an_upgrade_and_a_change_a_new_member_replays_the_old_entries_with_the_old_settings(string protocol) =>
         VirtualTime.RunAsync(async () =>
     {
-        var writes = 0;
-        var app = new Release { OnWrite = () => writes++ };
+        var app = new Release { OnWrite = () => throw new NotSupportedException("This Freeze has never been tried.") };
         await using var cluster = await StartWithOldRulesAsync(protocol, app, comparesReplicas: false);
         await cluster.UpgradeAllAsync(app.Setup);
         await cluster.ReadyAsync();
@@ -75,8 +74,7 @@ public sealed class ChangedSettingsSpec
         await cluster.ReadyAsync();
         await cluster.AllAppliedAsync();
         Assert.Empty(cluster["d"].Status.Notices);
-        // The app's Freeze may never have been tried.
-        Assert.Equal(0, writes);
+        Assert.All(cluster.Names, node => Assert.Empty(cluster.Lines(node, "could not be written")));
     });
 
     [Theory]

@@ -135,7 +135,7 @@ public sealed class MachineVersionsSpec
         await cluster.FillAsync("a");
         await cluster.CrashAsync("c");
         unheard.Stop();
-        Assert.Equal(meets == "own snapshot", cluster.SnapshotsOfShop("c").Length > 0);
+        Assert.Equal(meets == "own snapshot", cluster.SnapshotsOfShop("c", "").Length > 0);
         var chunks = cluster.Network.Watch<Protocol.Log.SnapshotChunk>(to: "c");
 
         await cluster.DeployAsync("c", Plain.Setup);
@@ -156,7 +156,7 @@ public sealed class MachineVersionsSpec
         await using var cluster = await Simulated.StartAsync(ShopCalls.Compacting, setup: Plain.Setup);
         await cluster.RollAsync(One, nodes: "a");
         await cluster.FillAsync("a");
-        Assert.NotEmpty(cluster.SnapshotsOfShop("a"));
+        Assert.NotEmpty(cluster.SnapshotsOfShop("a", ""));
 
         await cluster.RollAsync(Plain, nodes: "a");
         Assert.Equal(await cluster.ItemsAsync("b"), await cluster.ItemsAsync("a"));

@@ -167,6 +167,31 @@ internal static class ShopCalls
     public static List<string> Lines(this SimulatedCluster cluster, string node, string part) =>
         [.. cluster.LogOf(node).Select(entry => $"{entry.Message}").Where(line => line.Contains(part, StringComparison.Ordinal))];
 
+    /// <summary>Returns the files that an operator moves away: the ordinary snapshots, and those of an orderly stop.</summary>
     public static string[] SnapshotsOfShop(this SimulatedCluster cluster, string node) =>
-        Directory.GetFiles(Path.Combine(cluster.DirectoryOf(node), "snapshots"), $"{Shop.Name}-*.snapshot");
+        [.. cluster.SnapshotsOfShop(node, ""), .. cluster.SnapshotsOfShop(node, ".stop")];
+
+    public static string[] SnapshotsOfShop(this SimulatedCluster cluster, string node, string suffix) =>
+        Directory.GetFiles(Path.Combine(cluster.DirectoryOf(node), "snapshots"), $"{Shop.Name}-*.snapshot{suffix}");
+
+    public static string DigestOfShop(this SimulatedCluster cluster, string node) =>
+        Path.Combine(cluster.DirectoryOf(node), "snapshots", $"{Shop.Name}.digest");
+
+    /// <summary>Crashes all nodes, and deletes their records, so that the next release replays the log without a check.</summary>
+    public static async Task ForgetResultsAsync(this SimulatedCluster cluster)
+    {
+        await Task.WhenAll(cluster.Names.Select(cluster.CrashAsync));
+        foreach (var node in cluster.Names)
+            File.Delete(cluster.DigestOfShop(node));
+    }
+
+    /// <summary>Crashes the nodes after each has recorded its last slot, and starts them with the release.</summary>
+    public static async Task CrashIntoAsync(this SimulatedCluster cluster, Release release, params string[] nodes)
+    {
+        nodes = nodes.Length > 0 ? nodes : [.. cluster.Names];
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(3));
+        await Task.WhenAll(nodes.Select(cluster.CrashAsync));
+        foreach (var node in nodes)
+            await cluster.DeployAsync(node, release.Setup);
+    }
 }

@@ -56,9 +56,13 @@ public sealed class UndecodableCommandSpec
         await cluster.ShopAt("a").ApplyAsync("new cup");
         await cluster.ShopAt("a").ApplyAsync("tea");
 
-        await cluster.RollAsync(Old);
-        await cluster.RollAsync(Old);
-        Assert.NotEmpty(cluster.Lines("a", $"Group shop uses log rules {Protocol.Log.LogRules.Newest}"));
+        // The release that has written these entries kept no record of their results.
+        await cluster.ForgetResultsAsync();
+        foreach (var node in cluster.Names)
+            await cluster.DeployAsync(node, Old.Setup);
+        await cluster.UntilAsync(
+            () => cluster.Lines("a", $"Group shop uses log rules {Protocol.Log.LogRules.Newest}").Count > 0, "the rules rise");
+        await cluster.CrashIntoAsync(Old);
         Assert.Equal("tea", await cluster.ItemsAsync("a"));
     });
 
@@ -72,6 +76,7 @@ public sealed class UndecodableCommandSpec
         foreach (var command in (string[])["tea", "new cup", "pot", "new mug"])
             await cluster.ShopAt("a").ApplyAsync(command);
         await cluster.AllAppliedAsync();
+        await cluster.ForgetResultsAsync();
         await DeployOldAsync("");
 
         // Each advice names one command. The first one does not cover the second.

@@ -23,6 +23,10 @@ public sealed class LogFormatTests
         new Ping(1, 2) { Versioned = ImmutableArray.Create(new GroupId("stock")) },
         new StateDigest(1000, ulong.MaxValue),
         new StateDigest(1000, 1) { StateHash = 0 },
+        new StateWanted(new ReplicaPrint(1000, ulong.MaxValue, StateHash: null)),
+        new StateWanted(new ReplicaPrint(1000, 1, StateHash: 0)),
+        new StateOffered(1000, IsProven: true),
+        new AcceptResults(Boot: long.MaxValue),
         new Pong(1, 9, 2, default, default, IsNew: false, Rules: 10)
         {
             Versions = ImmutableArray.Create(new MachineVersion(new GroupId("stock"), 0), new MachineVersion(new GroupId("bank"), 3)),
@@ -89,7 +93,7 @@ public sealed class LogFormatTests
     private static readonly Type[] Local =
     [
         typeof(Vouch), typeof(ReadRoute),
-        typeof(LeaderIs), typeof(Trim), typeof(WhenApplied), typeof(Applied), typeof(InForce), typeof(Due), typeof(Missing), typeof(LogIsRead), typeof(Kept), typeof(Resign), typeof(Observe),
+        typeof(LeaderIs), typeof(Trim), typeof(WhenApplied), typeof(Applied), typeof(InForce), typeof(Due), typeof(Missing), typeof(LogIsRead), typeof(Kept), typeof(Resign), typeof(Reinstate), typeof(Observe),
         typeof(Observed),
     ];
 

@@ -62,6 +62,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
         (MemberRoutes.Members, "POST", "/v1/members", "root"),
         (MemberRoutes.Leader, "POST", "/v1/leader", "root"),
         (MemberRoutes.Healing, "POST", "/v1/healing", "root"),
+        (AcceptResultsRoute.Path, "POST", "/v1/accept-results", "root"),
         (CallerRoute.Path, "GET", "/v1/caller", "reader writer lead reader-of-all root"),
         (UserRoutes.All, "GET", "/v1/users", "lead root"),
         (UserRoutes.Prefix, "PUT", "/v1/users/new", "lead root"),
@@ -106,6 +107,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
             Audit = audit.Add,
             Backup = (_, _) => Task.CompletedTask,
             LastCopy = (_, _) => Task.CompletedTask,
+            AcceptResults = (_, _) => Task.FromResult<IReadOnlyList<string>>([]),
             Activity = activity,
         });
     }

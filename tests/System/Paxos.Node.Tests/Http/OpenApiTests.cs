@@ -48,6 +48,7 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
             Lists = node.Paxos,
             Backup = (_, _) => Task.CompletedTask,
             LastCopy = (_, _) => Task.CompletedTask,
+            AcceptResults = (_, _) => Task.FromResult<IReadOnlyList<string>>(["a"]),
             Activity = activity,
             WhyRestartIsNeeded = () => whyRestartIsNeeded,
         });
@@ -164,6 +165,8 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
         await ExpectAsync(200, "POST", "/v1/members", body: """{"action":"add","id":"d"}""");
         await ExpectAsync(200, "POST", "/v1/init");
         await ExpectAsync(200, "POST", "/v1/healing", body: """{"paused":false}""");
+        await ExpectAsync(200, "POST", "/v1/accept-results", body: """{"machine":"stock"}""");
+        await ExpectAsync(400, "POST", "/v1/accept-results", body: "{}");
         await ExpectAsync(200, "POST", "/v1/leader", body: """{"id":"a"}""");
         await ExpectAsync(204, "PUT", "/v1/users/{name}", "ann", """{"read":["a"]}""");
         await ExpectAsync(409, "PUT", "/v1/users/{name}", "ann", """{"read":["b"]}""");

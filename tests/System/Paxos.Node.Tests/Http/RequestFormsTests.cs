@@ -54,6 +54,7 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
         new("POST /v1/members", "id", """POST /v1/members {"action":"add",@}""", "\"id\":\"d\"", "\"ID\":\" d \"", "\"ids\":\"d\""),
         new("POST /v1/members", "address", """POST /v1/members {"action":"add","id":"d",@}""", "\"address\":\"h:1\"", "\"Address\":\" h:1\"", "\"adress\":\"h:1\""),
         new("POST /v1/healing", "paused", "POST /v1/healing @", """{"paused":false}""", "\uFEFF{\"Paused\":false}", """{"pause":false}"""),
+        new("POST /v1/accept-results", "machine", "POST /v1/accept-results {@}", "\"machine\":\"a\"", "\"Machine\":\" a\"", "\"machin\":1"),
         new("POST /v1/leader", "id", "POST /v1/leader @", """{"id":"a"}""", "\uFEFF{\"Id\":\"a\"}", """{"di":"a"}"""),
         .. KeyForms("PUT /v1/users/{name}", "PUT /v1/users/ann @\n{\"read\":[\"a\"]}"),
         .. KeyForms("DELETE /v1/users/{name}", "DELETE /v1/users/ann @"),
@@ -295,6 +296,7 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
             var server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions { HasLeader = true }, store, _ => { })
             {
                 Members = new MemberHttpTests.StandInMembers(),
+                AcceptResults = (_, _) => Task.FromResult<IReadOnlyList<string>>([]),
                 Lists = real?.Paxos,
                 ZooKeeper = new ZooKeeperAdmin(),
                 Users = hasUsers ? users : null,

@@ -80,7 +80,10 @@ public sealed class DeploymentTests(ITestOutputHelper output)
     private static async Task AssertClosedAsync(OrderCopies copies)
     {
         Assert.Contains("policy 'operators'", await copies.PaxosAsync("members remove c", exitCode: 1, token: "wrong"));
-        string[] routes = ["v1/status", "v1/backup", "v1/init", "v1/members", "v1/leader", "v1/healing", "health/ready", "V1/Backup/"];
+        string[] routes =
+        [
+            "v1/status", "v1/backup", "v1/init", "v1/members", "v1/leader", "v1/healing", "v1/accept-results", "health/ready", "V1/Backup/",
+        ];
         foreach (var route in routes)
         {
             using var anonymous = await copies.Http.GetAsync($"{copies.Url("a")}/paxos/{route}");
