@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # A PaxosClient writes, reads, watches and decides while the leader is paused and killed in turns. Prints the longest gaps of its calls, and
 # checks that its history is linearizable. Exits with 1 if it is not, or if a call has failed.
-# usage: [OLD=COMMAND] [PAXOS_BENCH=COMMAND] client-failover.sh [ROUNDS=50]    see cluster.sh
-#   OLD          a build of paxos with log rules below 11, which runs node a. Writes may then have unknown outcomes.
+# usage: [PAXOS_BENCH=COMMAND] client-failover.sh [ROUNDS=50]    see cluster.sh
 #   PAXOS_BENCH  the command that runs Paxos.Bench. Default: build it.
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/cluster.sh"
@@ -13,10 +12,8 @@ else
   dotnet build -c Release "$here/Paxos.Bench" -v q --nologo >&2
   app=(dotnet run -c Release --no-build --project "$here/Paxos.Bench" --)
 fi
-read -ra old <<<"${OLD:-}"
 run_at() { # ID COMMAND...
   [[ -z ${to_client:-} ]] || exec {to_client}>&- # or the client's input would never end
-  [[ $1 != a || -z ${OLD:-} ]] || exec "${old[@]}" "${@:2+${#paxos[@]}}"
   exec "${@:2}"
 }
 
@@ -46,7 +43,7 @@ for ((round = 0; round < rounds; round++)); do
   if ((round % 2 == 0)); then fault=paused; else fault=killed; fi
   if [[ $fault == paused ]]; then kill -STOP "${pids[$struck]}"; else kill_hard "$struck"; fi
   # Without a number, a write waits for its timeout.
-  if [[ -n ${OLD:-} && $fault == paused ]]; then sleep 7; else sleep 2.5; fi
+  sleep 2.5
   gaps >>"$work/$fault"
   if [[ $fault == paused ]]; then kill -CONT "${pids[$struck]}"; else start "$struck"; fi
   until_ready "$struck"
@@ -61,4 +58,4 @@ for fault in paused killed; do
 done
 echo "$rounds rounds: $verdict"
 wait "$client" || fail "the history is not linearizable."
-[[ -n ${OLD:-} || $verdict == *" 0 unknown outcomes, 0 refused"* ]] || fail "calls have failed."
+[[ $verdict == *" 0 unknown outcomes, 0 refused"* ]] || fail "calls have failed."

@@ -48,7 +48,7 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
         }
         var candidates = first.Candidates;
         // A watch that sees the lineage must see the layout too.
-        cluster.KeyLayout = candidates.Where(pong => pong.Lineage == lineage).Max(pong => pong.Content.Standing.KeyLayout) ?? "";
+        cluster.KeyLayout = candidates.First(pong => pong.Lineage == lineage).Content.Standing.KeyLayout;
         (first, cluster.Lineage) = (null, lineage);
         return [.. candidates.Where(Admits)];
     }
@@ -58,7 +58,7 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
         if ((pong.Content.Standing?.Rules ?? 0) < LogRules.Oldest)
         {
             return $"The node at {pong.Address} runs an older release that has not reached log rules {LogRules.Oldest}, so it is ignored. "
-                + "Upgrade the members before their clients.";
+                + "Upgrade the members before their clients, and remove paxos.log.newest-rules if it holds them back.";
         }
         if (pong.Name != settings.Cluster)
         {

@@ -26,7 +26,7 @@ internal sealed class HeartbeatFacts(
     }
 
     public Heartbeat HeartbeatFor(NodeId peer, Hello hello) => new(
-        hello with { IsCountHidden = node.Journal.IsCountHidden },
+        hello,
         node.Settings.HttpAddress,
         node.Settings.KeyLayout,
         node.Settings.Self.Address,

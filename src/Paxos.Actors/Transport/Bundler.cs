@@ -25,7 +25,7 @@ internal sealed class Bundler(Action<NodeEnvelope> send) : IRunnable
 
     public void Send(NodeEnvelope envelope, int bytes)
     {
-        // A heartbeat goes alone, so that a node that is too old to read bundles still hears it.
+        // A heartbeat goes alone, so that a node that cannot read the other messages still hears it, and can report the conflict.
         var mayWait = bytes < FlushBytes && envelope.Message is not Heartbeat;
         lock (gate)
         {

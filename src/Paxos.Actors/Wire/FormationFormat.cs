@@ -56,10 +56,6 @@ internal static class FormationFormat
             proto.RoomBytes = room;
         if (heartbeat.Announced is var (source, process, last, earlier))
             proto.Announced = new() { Source = BasicFormat.ToProto(source), Process = process, Position = last, Earlier = earlier };
-        if (hello.IsCountHidden)
-            (proto.HiddenJournal, proto.HiddenBegan, proto.Journal, proto.Began) = (hello.Journal, hello.Began, 0, 0);
-        if (hello.Heard is { IsCountHidden: true } hidden)
-            (proto.Heard!.HiddenJournal, proto.Heard.Journal) = (hidden.Journal, 0);
         return proto;
     }
 
@@ -73,7 +69,6 @@ internal static class FormationFormat
             proto.Process,
             Math.Max(proto.Began, proto.HiddenBegan))
         {
-            IsCountHidden = proto.HasHiddenJournal,
             Rules = proto.Rules,
             IsApplicant = proto.IsApplicant,
             Order = proto.Order is { } order ? FromProto(order) : null,
@@ -143,7 +138,7 @@ internal static class FormationFormat
             .WithAddresses(FromProto(proto.Addresses));
 
     private static Heard FromProto(Proto.Heard proto) =>
-        new(proto.Incarnation.ToIncarnation(), Math.Max(proto.Journal, proto.HiddenJournal), proto.Process, proto.HasHiddenJournal);
+        new(proto.Incarnation.ToIncarnation(), Math.Max(proto.Journal, proto.HiddenJournal), proto.Process);
 
     private static ByteString ToProto(HealingState healing)
     {

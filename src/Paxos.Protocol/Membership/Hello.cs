@@ -1,8 +1,7 @@
 namespace Paxos.Protocol.Membership;
 
 /// <param name="Journal">The number of events that the other node had durably written.</param>
-/// <param name="IsCountHidden">See <see cref="Hello.IsCountHidden"/>.</param>
-internal readonly record struct Heard(Incarnation Incarnation, ulong Journal, ulong Process = 0, bool IsCountHidden = false);
+internal readonly record struct Heard(Incarnation Incarnation, ulong Journal, ulong Process = 0);
 
 /// <summary>
 /// Tells another node who the sender is and what it knows about the members. The receiver handles it even if it was meant for another
@@ -24,12 +23,6 @@ internal sealed record Hello(
 
     /// <summary>The incarnations that the sender was ordered to found the cluster with. Null: it has no order.</summary>
     public Configuration? Order { get; init; }
-
-    /// <summary>
-    /// True if releases before 0.2.0 must read the sender's numbers of events as 0. They do not count its kind of journal, so after a
-    /// rollback they would take it for an older copy.
-    /// </summary>
-    public bool IsCountHidden { get; init; }
 
     /// <summary>The newest configuration that names the sender, or null.</summary>
     public Configuration? Newest => Current ?? Genesis;

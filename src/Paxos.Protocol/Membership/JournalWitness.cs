@@ -32,7 +32,7 @@ internal sealed class JournalWitness(Identity self, ulong process, ulong began)
         // a copy of this node, so what it remembers proves nothing.
         if (hello.Process != last.Process && hello.Began < last.Journal)
             return null;
-        heard[from.Id] = new Heard(from.Incarnation, Math.Max(last.Journal, hello.Journal), hello.Process, hello.IsCountHidden);
+        heard[from.Id] = new Heard(from.Incarnation, Math.Max(last.Journal, hello.Journal), hello.Process);
         if (hello.Heard is not { } mine || mine.Incarnation != self.Incarnation)
             return null;
         // If the peer heard the number from an earlier process, this process must have begun with at least that many events.

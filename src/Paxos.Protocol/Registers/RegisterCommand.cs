@@ -16,8 +16,8 @@ internal closed record RegisterCommand(string Key, ulong? Condition)
     public sealed record Put(string Key, Value Value, ulong? Condition = null, ulong? TtlMs = null) : RegisterCommand(Key, Condition)
     {
         /// <summary>
-        /// The key keeps its deadline unless the put has a time to live, and its session unless the put has one. It is no
-        /// step of a transaction.
+        /// The key keeps its deadline unless the put has a time to live, and its session unless the put has one. A transaction
+        /// must not contain such a put.
         /// </summary>
         public bool KeepsLifetime { get; init; }
     }

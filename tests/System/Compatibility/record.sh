@@ -91,7 +91,7 @@ fi
 if grep -q own-table "$release/src/Paxos.Actors/reference.conf"; then
   shared+=(SamplePeerStores SampleKeptState) journals+=(own-table long-id) clusters+=(peer-stores kept-state) symbols+=';KEPT_STATES'
 fi
-if has_rule LastingKeys; then
+if has_rule 'LastingKeys\|Oldest = 1[3-9]'; then
   # The other journals and the files about older copies have the formats of the release before.
   shared+=(SampleTills SampleRules13) journals=(sqlite-journal segment-journal) clusters=(rules-13) symbols+=';RULES13'
   [ -f "$release/src/Paxos.Actors/StateMachines/NoUndoAttribute.cs" ] || sources+=";$PWD/src/Paxos.Actors/StateMachines/NoUndoAttribute.cs"

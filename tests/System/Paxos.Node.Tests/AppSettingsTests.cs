@@ -5,7 +5,7 @@ using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests;
 
-/// <summary>What <c>lock</c> and <c>bench</c> take from the status of their endpoint. Release 0.4.0 says nothing of TLS.</summary>
+/// <summary>What <c>lock</c> and <c>bench</c> take from the status of their endpoint. It need not say whether it uses TLS.</summary>
 public sealed class AppSettingsTests
 {
     [Theory]

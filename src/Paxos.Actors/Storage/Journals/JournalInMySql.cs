@@ -14,8 +14,6 @@ internal sealed class JournalInMySql(MySqlCheck check, string plugin, ulong? eve
     // A statement must fit into MariaDB's packet of 16 MiB. A record has up to about 1 MiB, and its escaping can double that.
     private const string Defaults = "db-round-trip-max-batch-size = 4";
 
-    public override bool IsCountHidden => true;
-
     /// <exception cref="PaxosConfigurationException">
     /// The node must not use the table, or is new and the database does not answer.
     /// </exception>

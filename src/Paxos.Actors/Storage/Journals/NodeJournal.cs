@@ -60,9 +60,6 @@ internal abstract class NodeJournal(string name, string plugin, ulong? events) :
     /// <summary>True if the journal can change without the node, so that <see cref="LookAsync"/> must be called regularly.</summary>
     public virtual bool IsWatched => false;
 
-    /// <inheritdoc cref="Protocol.Membership.Hello.IsCountHidden"/>
-    public virtual bool IsCountHidden => false;
-
     /// <summary>Counts the events if the start could not, and then returns true. Call it after a recovery, before any write.</summary>
     public bool CountLate()
     {

@@ -24,7 +24,7 @@ internal sealed class RegisterClient(NodeClient node)
 
     /// <param name="options">With an idempotency key, the same write may be sent again, to any node.</param>
     public Task<Answer> WriteAsync(Uri endpoint, string key, byte[] value, RegisterOptions options, CancellationToken ct) =>
-        NeedsTransaction(options) ? TransactAsync(endpoint, key, value, options, ct) : node.SendAsync(
+        node.SendAsync(
             () => Conditional(
                 new HttpRequestMessage(HttpMethod.Put, endpoint.At(PathOf(key) + QueryOf(options).ToUriComponent()))
                 {
@@ -41,8 +41,9 @@ internal sealed class RegisterClient(NodeClient node)
             ct);
 
     public Task<Answer> DeleteAsync(Uri endpoint, string key, RegisterOptions options, CancellationToken ct) =>
-        NeedsTransaction(options) ? TransactAsync(endpoint, key, value: null, options, ct) : node.SendAsync(
-            () => Conditional(new HttpRequestMessage(HttpMethod.Delete, endpoint.At(PathOf(key))), options),
+        node.SendAsync(
+            () => Conditional(
+                new HttpRequestMessage(HttpMethod.Delete, endpoint.At(PathOf(key) + QueryOf(options).ToUriComponent())), options),
             async (response, token) => response.StatusCode switch
             {
                 HttpStatusCode.NoContent => new Answer.Written(null),
@@ -90,29 +91,6 @@ internal sealed class RegisterClient(NodeClient node)
     }.Where(parameter => parameter.Value is not null));
 
     private static string? TtlOf(RegisterOptions options) => ((decimal?)options.Ttl?.Ticks / TimeSpan.TicksPerSecond)?.ToString(CultureInfo.InvariantCulture);
-
-    // A node that is too old must refuse the write. It would ignore these as parameters, but it refuses a transaction.
-    private static bool NeedsTransaction(RegisterOptions options) =>
-        !options.KeepsLifetime && options is not { Session: null, FencingToken: null };
-
-    /// <param name="value">Null: the register is deleted.</param>
-    private async Task<Answer> TransactAsync(Uri endpoint, string key, byte[]? value, RegisterOptions options, CancellationToken ct)
-    {
-        var ttl = TtlOf(options) is { } seconds ? JsonElement.Parse(seconds) : (JsonElement?)null;
-        var transaction = new TransactionDocument(
-            If: options.Condition.Version is { } version ? [new(key, version)] : [],
-            Then: [new(value is null ? "delete" : "put", key, value, Ttl: ttl, Session: options.Session, Fence: options.FencingToken)],
-            Else: [new("get", key)]);
-        var answer = await TransactAsync(endpoint, transaction, options.IdempotencyKey, ct);
-        return (answer as Answer.Document<RegisterTransactionResult>)?.Content switch
-        {
-            null => answer,
-            { Succeeded: true } put when value is not null => new Answer.Written(put.Revision),
-            { Results: [{ Version: 0 }] } => new Answer.Absent(),
-            { Succeeded: true } => new Answer.Written(null),
-            var lost => new Answer.Lost(lost.Results[0].Version),
-        };
-    }
 
     private static HttpRequestMessage Conditional(HttpRequestMessage request, RegisterOptions options)
     {

@@ -8,8 +8,7 @@ namespace Paxos.Protocol.Log;
 /// <param name="KeyBytes">The leader's <see cref="LogSettings.IdempotencyMaxBytes"/>. 0: that of the replica.</param>
 /// <param name="ResultBytes">The leader's <see cref="LogSettings.SessionResultsBytes"/>. 0: that of the replica.</param>
 /// <param name="KeyCapacity">
-/// The limit for <see cref="IdempotencyKeys.UserKeys"/>. 0: as many hashes as fit into the memory of the results. A leader names it only
-/// after it has applied <see cref="EntryRules.KeysOutliveResults"/>.
+/// The limit for <see cref="IdempotencyKeys.UserKeys"/>. 0: as many hashes as fit into the memory of the results.
 /// </param>
 internal readonly record struct BatchLimits(long StateBytes, long KeyBytes = 0, long ResultBytes = 0, long KeyCapacity = 0)
 {

@@ -51,9 +51,6 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     /// <summary>The number of keys that are not transient, with or without their results.</summary>
     public long UserKeys => userResults + Hashes.Count;
 
-    /// <summary>The number of keys that were forgotten early under older rules. Only monitoring uses it, so it is not replicated.</summary>
-    public long Evictions { get; private set; }
-
     /// <summary>True if a result is a refusal that allows a retry. Such results are kept under <see cref="OfCall"/>.</summary>
     public bool HasRefusals => refusals > 0;
 
@@ -106,9 +103,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
         while (IsOverLimit)
         {
             var oldest = RemoveOldest();
-            if (!Rules.KeysOutliveResults)
-                Evictions++;
-            else if (IsOfUser(oldest))
+            if (Rules.KeysOutliveResults && IsOfUser(oldest))
                 Hashes.Add(oldest.Key, oldest.Payload, oldest.TimeMs, Settings.IdempotencyKeepMs);
         }
     }

@@ -123,9 +123,6 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     /// <summary>The limit for <see cref="UserKeys"/> in the last batch. 0 if its rules have none.</summary>
     public long KeyCapacity => rules.KeysOutliveResults ? keys.Capacity : 0;
 
-    /// <inheritdoc cref="IdempotencyKeys.Evictions"/>
-    public long KeyEvictions => keys.Evictions;
-
     /// <summary>Empty, except in the group in which the members change.</summary>
     public GroupRoster Roster { get; private set; } = GroupRoster.Empty;
 

@@ -136,13 +136,13 @@ public sealed class ExternalJournalSpec : IDisposable
     }
 
     [Fact]
-    public void A_release_that_does_not_count_a_journal_hears_no_count_of_it()
+    public void A_node_reads_the_counts_that_the_last_release_sends_in_other_fields()
     {
-        var heard = new Heard(new Incarnation(1), Journal: 7, IsCountHidden: true);
-        var hello = new Hello(null, false, Journal: 9, heard, Began: 5) { IsCountHidden = true };
+        var hello = new Hello(null, false, Journal: 9, new Heard(new Incarnation(1), Journal: 7), Began: 5);
         var sent = FormationFormat.ToProto(new Heartbeat(hello, null, 1, "", new Dictionary<NodeId, string>()));
+        (sent.HiddenJournal, sent.HiddenBegan, sent.Heard.HiddenJournal) = (sent.Journal, sent.Began, sent.Heard.Journal);
+        (sent.Journal, sent.Began, sent.Heard.Journal) = (0, 0, 0);
 
-        Assert.Equal((0UL, 0UL, 0UL), (sent.Journal, sent.Began, sent.Heard.Journal));
         Assert.Equal(hello, FormationFormat.FromProto(sent).Hello);
     }
 

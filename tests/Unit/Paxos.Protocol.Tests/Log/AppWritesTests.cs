@@ -102,7 +102,7 @@ public sealed class AppWritesTests
         var write = new Command.Keyed("one", ReplicaRig.Put("k", "v"), Nonce: 1, AfterSlot: 9) { Origin = new(7, 1, 0, 0, false) };
         var first = rig.At(1, new Command.UseRules(11), write)[^1];
         rig.At(2, new Command.Keyed("two", ReplicaRig.Put("k", "w")));
-        Assert.Equal(1, rig.Replica.KeyEvictions);
+        Assert.Equal(1, rig.Replica.UserKeys);
         Assert.Equal([first], rig.At(3, write with { Nonce = 2 }));
     }
 

@@ -34,7 +34,7 @@ public sealed class KeyRetentionTests
         rig.At(0, new Command.UseRules(12), Call("pay"));
         rig.At(1, Rules, Call("other"));
         Assert.Equal(["pay ResultDropped"], rig.At(2, Call("pay")));
-        Assert.Equal(0, rig.Replica.KeyEvictions);
+        Assert.Equal(2, rig.Replica.UserKeys);
     }
 
     [Fact]

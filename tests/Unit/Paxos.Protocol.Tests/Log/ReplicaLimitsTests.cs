@@ -16,7 +16,7 @@ public sealed class ReplicaLimitsTests
         rig.At(0, Rules, Keyed("payment", nonce: 1));
         rig.At(1, [.. Enumerable.Range(0, 100_001).Select(i => Keyed($"other-{i}", nonce: 1))]);
         Assert.Equal(["payment wrote 1"], rig.At(2, Keyed("payment", nonce: 1)));
-        Assert.Equal(0, rig.Replica.KeyEvictions);
+        Assert.Equal(100_002, rig.Replica.UserKeys);
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class ReplicaLimitsTests
         var (rig, copy) = (new ReplicaRig(settings), new ReplicaRig(settings));
         rig.At(0, new Command.UseRules(12), Keyed("k", nonce: 1, afterSlot: 0));
         rig.At(1, Keyed("x", nonce: 2, afterSlot: 1), Keyed("y", nonce: 3, afterSlot: 1));
-        Assert.Equal(1, rig.Replica.KeyEvictions);
+        Assert.Equal(2, rig.Replica.UserKeys);
         copy.Restore(rig.Snapshot());
         foreach (var each in (ReplicaRig[])[rig, copy])
         {
