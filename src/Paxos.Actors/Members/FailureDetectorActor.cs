@@ -91,6 +91,11 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     {
         Timers.StartSingleTimer(RoundDue.Instance, RoundDue.Instance, node.Settings.FailureDetector.Interval);
         NoteWithheld();
+        foreach (var log in node.Board.Logs.All)
+        {
+            if (log.Shapes is { } shapes)
+                detector.Announce(log.Group, shapes.OnRound(log, node.Self.Id, detector.View));
+        }
         return detector.OnRound(effects);
     }
 

@@ -48,8 +48,8 @@ internal static class JsonUpdate
         return unknown is null ? updated : throw Refuse<T>(old, $"{unknown}, and the new value would read differently with it");
     }
 
-    // Returns the JSON of what the codec reads in these bytes, or null if it cannot read or write that.
-    private static byte[]? Rewrite<T>(JsonCodec<T> codec, ReadOnlyMemory<byte> bytes)
+    /// <summary>Returns the JSON of what the codec reads in these bytes, or null if it cannot read or write that.</summary>
+    public static byte[]? Rewrite<T>(JsonCodec<T> codec, ReadOnlyMemory<byte> bytes)
     {
         try
         {
@@ -61,16 +61,8 @@ internal static class JsonUpdate
         }
     }
 
-    private static bool AreEqual(byte[]? one, byte[]? other, JsonDocumentOptions syntax)
-    {
-        if (one is null || other is null)
-            return false;
-        if (one.AsSpan().SequenceEqual(other))
-            return true;
-        using var left = JsonDocument.Parse(one, syntax);
-        using var right = JsonDocument.Parse(other, syntax);
-        return JsonElement.DeepEquals(left.RootElement, right.RootElement);
-    }
+    private static bool AreEqual(byte[]? one, byte[]? other, JsonDocumentOptions syntax) => one is not null && other is not null
+        && (one.AsSpan().SequenceEqual(other) || JsonElement.DeepEquals(JsonElement.Parse(one, syntax), JsonElement.Parse(other, syntax)));
 
     private static ArgumentException Refuse<T>(RegisterItem old, string cause) => new(
         $"The register '{UntrustedText.Printable(old.Key, MaxCharacters)}' was not updated. The type {typeof(T).Name} lacks the stored "

@@ -43,6 +43,9 @@ internal sealed class LogGroup : IDisposable
     /// <summary>Called when the replica has reached a higher version, before the board shows it.</summary>
     public Action<int>? OnVersion { get; init; }
 
+    /// <summary>Null: the commands are not checked.</summary>
+    public IShapeGate? Shapes { get; init; }
+
     public LogBoard Board { get; }
 
     /// <summary>Null: the node has not joined its cluster yet. Any thread may read it.</summary>

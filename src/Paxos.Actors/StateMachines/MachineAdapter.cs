@@ -55,6 +55,9 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
 
     public int NewestVersion { get; init; }
 
+    /// <summary>Learns of each command that is applied. Null: the commands are not checked.</summary>
+    public ShapeGate<TCommand>? Shapes { get; init; }
+
     /// <summary>Returns the version that a command needs. Null: the machine has no versions.</summary>
     public Func<Value, int>? VersionOf =>
         Machine is IVersionedMachine<TCommand> versioned ? command => versioned.VersionOf(commands.Decode(command.Bytes)) : null;
@@ -108,7 +111,9 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     {
         try
         {
-            return commands.Decode(command.Bytes);
+            var decoded = commands.Decode(command.Bytes);
+            Shapes?.OnCommand(decoded, command);
+            return decoded;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

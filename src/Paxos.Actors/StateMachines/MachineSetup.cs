@@ -84,20 +84,21 @@ internal sealed class MachineSetup<TCommand, TResult>(
     {
         var rules = (MachineAdapter<TCommand, TResult>)spare;
         var newest = rules.NewestVersion;
+        var gate = ShapeGate<TCommand>.Of(Name, shapes, commands);
         // Each replica of this process has the version that its heartbeats have announced, even if the app's configuration changes.
         IStateMachine NewAnnounced() =>
-            new MachineAdapter<TCommand, TResult>(create(), commands, results, warnings) { NewestVersion = newest };
+            new MachineAdapter<TCommand, TResult>(create(), commands, results, warnings) { NewestVersion = newest, Shapes = gate };
         var group = new LogGroup(new GroupId(Name), NewAnnounced, settings, rules.Settings)
         {
             AppMachine = rules.Machine.IsBuiltIn ? null : rules.Machine.GetType(),
             NewestVersion = newest,
             VersionOf = rules.VersionOf,
             OnVersion = version => shapes.OnVersion(Name, version),
+            Shapes = gate,
         };
-        var gate = new ShapeGate<TCommand>(Name, shapes, commands, rules.VersionOf);
         var calls = new LogCalls(group, settings, clock);
-        var client = new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, commands, results, warnings.Unreadable, gate.Refuse);
-        return new HostedMachine(group, client, command => rules.Refuse(command) ?? gate.RefuseOfClient(command)) { Spare = rules };
+        var client = new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, commands, results, warnings.Unreadable);
+        return new HostedMachine(group, client, command => rules.Refuse(command) ?? gate?.RefuseOfClient(command)) { Spare = rules };
     }
 
     public override object Connect(IMachineCalls calls, ValueWarnings warnings) =>

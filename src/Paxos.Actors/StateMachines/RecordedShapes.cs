@@ -10,8 +10,8 @@ namespace Paxos.Actors.StateMachines;
 
 /// <summary>Keeps the shapes of this node's state machines in the data directory, and refuses a release that has lost a part.</summary>
 /// <remarks>
-/// Invariant: each release that starts on this node has all names and numbers that are recorded for the version in force. The file is no
-/// part of the replicated data, so the node also runs if it cannot read or write it.
+/// Invariant: each release that starts on this node has all names, numbers and types that are recorded for the version in force, except in
+/// command types that it has never applied. The file is no part of the replicated data, so the node also runs without it.
 /// </remarks>
 internal sealed class RecordedShapes
 {
@@ -21,10 +21,11 @@ internal sealed class RecordedShapes
 
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, ShapeRecord> records = new();
-    private readonly Dictionary<string, ShapeRecord> release = [];
+    private readonly ConcurrentDictionary<string, ShapeRecord> release = new();
     private readonly ILoggingAdapter logger;
     private readonly string path;
     private byte[] written = [];
+    private bool hasFailed;
 
     /// <summary>Checks the release, and writes nothing. So call this before the data directory is opened.</summary>
     /// <exception cref="PaxosConfigurationException">The release would read stored commands or snapshots differently.</exception>
@@ -38,7 +39,8 @@ internal sealed class RecordedShapes
             Read();
         foreach (var machine in machines)
         {
-            var (own, recorded) = (machine.Shapes(), records.GetValueOrDefault(machine.Name));
+            var recorded = records.GetValueOrDefault(machine.Name);
+            var own = machine.Shapes().Following(recorded);
             if (recorded?.LossesIn(own) is [_, ..] losses)
                 throw Refusal(machine.Name, recorded.Version, losses);
             // Clients are deployed last, so they still write the computed properties that this release has removed.
@@ -53,19 +55,27 @@ internal sealed class RecordedShapes
         release.TryGetValue(machine, out var own) ? (own, records[machine]) : null;
 
     /// <summary>Call this when a replica has reached a version, before commands of that version are admitted.</summary>
-    public void OnVersion(string machine, int version)
-    {
-        if (Of(machine) is not var (own, recorded))
-            return;
-        records[machine] = recorded.AfterVersion(version, own);
-        Save();
-    }
+    public void OnVersion(string machine, int version) => Change(machine, (own, recorded) => recorded.AfterVersion(version, own));
 
-    /// <summary>Writes the file if it has changed. The caller holds the lock of the data directory.</summary>
-    public void Save()
+    /// <summary>Call this before a replica applies a command of a type, with its names in the release and in the record.</summary>
+    public void OnLogged(string machine, string name, string? recordedName) => Change(machine, (own, recorded) =>
     {
-        if (release.Count == 0)
-            return;
+        release[machine] = own.AfterLogging(name);
+        return recorded.AfterLogging(recordedName);
+    });
+
+    /// <summary>Records the additions of this release. It changes nothing unless the file has them.</summary>
+    public void Promise(string machine) =>
+        Change(machine, (own, recorded) => own.Version < recorded.Version ? recorded : recorded.AfterPromise(own), needsFile: true);
+
+    /// <summary>Call this when all members have promised the additions of this release.</summary>
+    public void Agree(string machine) => Change(machine, (_, recorded) => recorded with { Agreed = null });
+
+    /// <summary>Writes the file if it has changed, and returns false if that fails. The caller holds the data directory's lock.</summary>
+    public bool Save()
+    {
+        if (release.IsEmpty)
+            return true;
         lock (gate)
         {
             var sorted = records.ToArray().OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary();
@@ -75,14 +85,30 @@ internal sealed class RecordedShapes
             {
                 if (!bytes.AsSpan().SequenceEqual(written))
                     new DurableFile().Replace(path, bytes);
-                written = bytes;
+                (written, hasFailed) = (bytes, false);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
+                if (hasFailed)
+                    return false;
+                hasFailed = true;
                 logger.Warning(
                     "The file {0} cannot be written: {1} The node goes on, but may not notice if the next release changes the commands or "
                     + "enums of a state machine. Check the disk, and restart the node with this release.", path, e.Message);
             }
+            return !hasFailed;
+        }
+    }
+
+    private void Change(string machine, Func<ShapeRecord, ShapeRecord, ShapeRecord> change, bool needsFile = false)
+    {
+        lock (gate)
+        {
+            if (Of(machine) is not var (own, recorded))
+                return;
+            records[machine] = change(own, recorded);
+            if (!Save() && needsFile)
+                records[machine] = recorded;
         }
     }
 
@@ -111,6 +137,6 @@ internal sealed class RecordedShapes
     private PaxosConfigurationException Refusal(string machine, int version, List<string> losses) => new(
         $"This release would misread the commands or snapshots of version {version} of the state machine '{machine}': "
         + $"{string.Join(", and ", losses.Take(MaxNamedLosses))}. Nothing was changed, so the last release still starts. Declare each of "
-        + "them again. [JsonPropertyName] keeps the stored name of a property, and an enum member can keep its number with '= N'. If no "
-        + $"log entry, snapshot or running release uses them, delete the file {path} instead. See docs/guide/changes.md.");
+        + "them as before. [JsonPropertyName] keeps the stored name of a property, and an enum member can keep its number with '= N'. "
+        + $"If no log entry, snapshot or running release uses them, delete the file {path} instead. See docs/guide/changes.md.");
 }

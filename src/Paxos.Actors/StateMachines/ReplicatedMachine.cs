@@ -1,6 +1,5 @@
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
-using Paxos.Protocol;
 
 namespace Paxos.Actors.StateMachines;
 
@@ -8,19 +7,18 @@ namespace Paxos.Actors.StateMachines;
 /// <param name="rules">A machine that applies no commands. It only says whether a command makes sense.</param>
 internal sealed class ReplicatedMachine<TCommand, TResult>(
     string name, LogCalls calls, MachineAdapter<TCommand, TResult> rules, ICodec<TCommand> commands, ICodec<TResult> results,
-    UnreadableValues unreadable, Func<Value, string?> refuseWrite)
-    : StateMachineClient<TCommand, TResult>(name, calls, commands, results, rules.Refuse, unreadable, refuseWrite),
+    UnreadableValues unreadable)
+    : StateMachineClient<TCommand, TResult>(name, calls, commands, results, rules.Refuse, unreadable),
         IReplicatedMachine<TCommand, TResult>
 {
     private readonly LogCalls calls = calls;
     private readonly ICodec<TCommand> commands = commands;
     private readonly ICodec<TResult> results = results;
     private readonly UnreadableValues unreadable = unreadable;
-    private readonly Func<Value, string?> refuseWrite = refuseWrite;
 
     /// <inheritdoc cref="LogCalls.WithInlineContinuations"/>
     public ReplicatedMachine<TCommand, TResult> WithInlineContinuations() =>
-        new(Name, calls.WithInlineContinuations(), rules, commands, results, unreadable, refuseWrite);
+        new(Name, calls.WithInlineContinuations(), rules, commands, results, unreadable);
 
     public override Task<TAnswer> QueryAsync<TMachine, TAnswer>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>

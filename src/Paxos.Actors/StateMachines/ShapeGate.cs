@@ -1,84 +1,137 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Paxos.Actors.Registers;
+using Paxos.Actors.State;
 using Paxos.Protocol;
+using Paxos.Protocol.Membership;
 using Paxos.Remoting;
+using static Paxos.Actors.StateMachines.ShapeComparison;
 
 namespace Paxos.Actors.StateMachines;
 
 /// <summary>
-/// Keeps a command out of the log if another release would read it differently. Replicas cannot check this themselves, because they must
-/// replay old entries. Any thread may call it, with a command that the codec can decode.
+/// Finds the commands that another release would read differently, and records which types of commands the log has. Any thread may call it,
+/// with a command that the codec can decode.
 /// </summary>
-/// <param name="versionOf">Null: the machine has no versions.</param>
-internal sealed class ShapeGate<TCommand>(string machine, RecordedShapes shapes, ICodec<TCommand> codec, Func<Value, int>? versionOf)
+internal sealed class ShapeGate<TCommand> : IShapeGate
 {
     private const int MaxCharacters = 300;
 
-    private readonly JsonSerializerOptions? options = (codec as JsonCodec<TCommand>)?.Options;
+    private readonly string machine;
+    private readonly RecordedShapes shapes;
+    private readonly JsonCodec<TCommand> codec;
+    private readonly JsonSerializerOptions options;
+    private readonly JsonShape[] own;
+    private readonly ShapeAgreement agreement;
+    private readonly Dictionary<Type, string> names;
 
-    // Without additions, a command of this member is not parsed at all.
-    private volatile Additions? additions;
+    // The types at whose next command the record may change. Other commands cost one lookup.
+    private readonly ConcurrentDictionary<Type, string> watched;
+
+    // Without differences, a command of this member is not parsed at all.
+    private volatile Differences? differences;
+
+    private ShapeGate(string machine, RecordedShapes shapes, JsonCodec<TCommand> codec, JsonShape[] own)
+    {
+        (this.machine, this.shapes, this.codec, this.own) = (machine, shapes, codec, own);
+        (options, agreement) = (codec.Options, new ShapeAgreement(machine, shapes));
+        names = ShapeBuilder.SubtypesOf(codec.Model).ToDictionary(each => each.Type, each => each.Name);
+        watched = new(names);
+    }
+
+    public bool HasAdditions => DifferencesFrom(Recorded).Exist;
+
+    private ShapeRecord Recorded => shapes.Of(machine)!.Value.Recorded;
 
     private JsonDocumentOptions Reading => new()
     {
         AllowTrailingCommas = true,
         CommentHandling = JsonCommentHandling.Skip,
-        MaxDepth = options!.MaxDepth,
+        MaxDepth = options.MaxDepth,
     };
+
+    /// <summary>Returns null if the commands of the machine are not checked.</summary>
+    public static ShapeGate<TCommand>? Of(string machine, RecordedShapes shapes, ICodec<TCommand> codec) =>
+        shapes.Of(machine)?.Release.Commands is { } own ? new(machine, shapes, (JsonCodec<TCommand>)codec, own) : null;
 
     /// <summary>Refuses a command of a client, whose release may have parts that this member lacks.</summary>
     public string? RefuseOfClient(Value command)
     {
-        if (shapes.Of(machine)?.Release.Commands is not { } own)
-            return null;
         using var json = JsonDocument.Parse(command.Bytes, Reading);
-        return UnknownParts.In(json.RootElement, own, options!, onlySet: true) is [var first, ..]
+        return UnknownParts.In(json.RootElement, own, options, onlySet: true) is [var first, ..]
             ? $"The command sets {Printable(first)}, which this member's release of the state machine '{machine}' does not know. Nothing "
                 + "was applied. Deploy the members before the clients."
-            : Refuse(command);
+            : null;
     }
 
-    /// <summary>Refuses a command that uses an addition of this release without asking for a newer version.</summary>
-    public string? Refuse(Value command)
+    public string? AdditionIn(Value command, int version)
     {
-        if (shapes.Of(machine) is not ({ Commands: { } own }, { Commands: { } known } recorded) || !HasAdditions(own, known))
+        var recorded = Recorded;
+        if (version > recorded.Version || DifferencesFrom(recorded) is not { Exist: true } found)
             return null;
-        return !AsksForMoreThan(recorded.Version, command) && FindAddition(command.Bytes, own, known) is { } addition
-            ? $"The command sets {Printable(addition)}, which version {recorded.Version} of the state machine '{machine}' does not have, "
-                + "so other releases would misread it. Nothing was applied. Implement IVersionedMachine, raise NewestVersion above "
-                + $"{recorded.Version}, and return that version from VersionOf for such a command. See docs/guide/changes.md."
-            : null;
+        if (found.Changed.Count > 0 && NameOf(codec.Decode(command.Bytes), names) is { } name && found.Changed.Contains(name))
+            return $"has the changed type '{name}'";
+        return FindAddition(command.Bytes, found.Known) is { } addition ? $"sets {Printable(addition)}" : null;
+    }
+
+    public void Want() => agreement.Want();
+
+    public IEnumerable<string> Obstacles(LogGroup log, NodeId self, Connectivity view) => agreement.Obstacles(log, self, view);
+
+    public AnnouncedShape OnRound(LogGroup log, NodeId self, Connectivity view) => agreement.OnRound(log, self, view);
+
+    /// <summary>Call this before a replica applies a command.</summary>
+    /// <exception cref="FormatException">This release has changed the type, and an earlier release has logged it after all.</exception>
+    public void OnCommand(TCommand command, Value encoded)
+    {
+        if (names.Count == 0 || NameOf(command, watched) is not { } name)
+            return;
+        var recorded = Recorded;
+        var old = SharedTypes(recorded.Commands, own).FirstOrDefault(type => type.Next == name).Old;
+        if (old is null || LossesOf(old, recorded.Commands!, Scope.Everything) is not [var loss, ..])
+        {
+            shapes.OnLogged(machine, name, old);
+            watched.TryRemove(TypeOf(command)!, out _);
+            return;
+        }
+        // A node without an earlier record writes the type as this release has it. A number of an enum does not show its release.
+        using var json = JsonDocument.Parse(encoded.Bytes, Reading);
+        var isLost = LossesOf(old, recorded.Commands!, Scope.Enums).Count > 0
+            || PathsIn(json.RootElement, own, onlySet: false).Except(PathsIn(json.RootElement, recorded.Commands!, onlySet: false)).Any();
+        if (isLost || !shapes.Of(machine)!.Value.Release.IsLogged(name))
+            shapes.OnLogged(machine, name, isLost ? old : null);
+        if (isLost)
+            throw new FormatException($"An earlier release has written this command, and {loss}. Start a release that declares it again.");
     }
 
     private static string Printable(UnknownPart part) => UntrustedText.Printable(part.ToString(), MaxCharacters);
 
-    private bool HasAdditions(JsonShape[] own, JsonShape[] known)
+    private Type? TypeOf(TCommand command) =>
+        codec.Model.Kind == TypeKind.Union && command is not null
+            ? codec.Model.Info.UnionDeconstructor!(command).Item1
+            : command?.GetType();
+
+    private string? NameOf(TCommand command, IReadOnlyDictionary<Type, string> types) =>
+        TypeOf(command) is { } type ? types.GetValueOrDefault(type) : null;
+
+    private List<string> LossesOf(string type, JsonShape[] known, Scope scope) =>
+        Losses(known, own, scope, "command", name => name == type);
+
+    private Differences DifferencesFrom(ShapeRecord recorded)
     {
-        var last = additions;
-        if (last?.Known != known)
-            additions = last = new(known, ShapeComparison.Losses(own, known, ShapeComparison.Scope.Everything, "command").Count > 0);
-        return last.Exist;
+        var (known, last) = (recorded.Agreed ?? recorded.Commands ?? own, differences);
+        if (last?.Known == known)
+            return last;
+        var changed = SharedTypes(known, own).Where(type => LossesOf(type.Old, known, Scope.Everything).Count > 0);
+        return differences = new(known, Losses(own, known, Scope.Everything, "command").Count > 0, [.. changed.Select(type => type.Next)]);
     }
 
-    private bool AsksForMoreThan(int version, Value command)
-    {
-        try
-        {
-            return versionOf?.Invoke(command) > version;
-        }
-        // The VersionGate refuses the command with this exception.
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            return true;
-        }
-    }
-
-    private UnknownPart? FindAddition(ReadOnlyMemory<byte> command, JsonShape[] own, JsonShape[] known)
+    private UnknownPart? FindAddition(ReadOnlyMemory<byte> command, JsonShape[] known)
     {
         using var json = JsonDocument.Parse(command, Reading);
-        var unknown = UnknownParts.In(json.RootElement, known, options!, onlySet: false);
+        var unknown = UnknownParts.In(json.RootElement, known, options, onlySet: false);
         if (unknown.Count == 0)
             return null;
         // A number or a property that this release does not declare either is no addition.
@@ -87,13 +140,17 @@ internal sealed class ShapeGate<TCommand>(string machine, RecordedShapes shapes,
         if (unknown.Find(part => part.Value is not null) is { } member)
             return member;
         // A property is set if the command differs without it, because its default may be any value.
-        var (whole, rest) = (Reencode(command.Span), JsonNode.Parse(command.Span, documentOptions: Reading)!);
+        var (whole, rest) = (JsonUpdate.Rewrite(codec, command), JsonNode.Parse(command.Span, documentOptions: Reading)!);
         foreach (var parts in unknown.GroupBy(part => (string)part.Steps[^1]))
         {
             foreach (var part in parts)
                 part.Steps[..^1].Aggregate(rest, Step).AsObject().Remove(parts.Key);
-            if (Reencode(Encoding.UTF8.GetBytes(rest.ToJsonString())) is not { } without || !without.SequenceEqual(whole))
+            // Without a required property, the JSON is no command.
+            if (JsonUpdate.Rewrite(codec, Encoding.UTF8.GetBytes(rest.ToJsonString())) is not { } without
+                || !without.SequenceEqual(whole))
+            {
                 return parts.IntersectBy(PathsIn(json.RootElement, known, onlySet: true), part => part.Path).FirstOrDefault(parts.First());
+            }
         }
         return null;
 
@@ -101,20 +158,11 @@ internal sealed class ShapeGate<TCommand>(string machine, RecordedShapes shapes,
     }
 
     private IEnumerable<string> PathsIn(JsonElement command, JsonShape[] shape, bool onlySet) =>
-        UnknownParts.In(command, shape, options!, onlySet).Select(part => part.Path);
+        UnknownParts.In(command, shape, options, onlySet).Select(part => part.Path);
 
-    // Returns null if the JSON is no command, for example without a required property.
-    private byte[]? Reencode(ReadOnlySpan<byte> json)
+    /// <param name="Changed">The types that were never logged, and have lost a part in this release.</param>
+    private sealed record Differences(JsonShape[] Known, bool HasMore, HashSet<string> Changed)
     {
-        try
-        {
-            return JsonSerializer.SerializeToUtf8Bytes(JsonSerializer.Deserialize<TCommand>(json, options), options);
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            return null;
-        }
+        public bool Exist => HasMore || Changed.Count > 0;
     }
-
-    private sealed record Additions(JsonShape[] Known, bool Exist);
 }

@@ -8,10 +8,9 @@ namespace Paxos.Actors.StateMachines;
 
 /// <summary>Encodes the calls of an app for a state machine, and decodes the results.</summary>
 /// <param name="refuse">Says why a command makes no sense, or returns null.</param>
-/// <param name="refuseWrite">Like <paramref name="refuse"/>, but not for queries, which no other release reads.</param>
 internal class StateMachineClient<TCommand, TResult>(
     string name, IMachineCalls calls, ICodec<TCommand> commands, ICodec<TResult> results, Func<Value, string?> refuse,
-    UnreadableValues unreadable, Func<Value, string?>? refuseWrite = null) : IStateMachineClient<TCommand, TResult>
+    UnreadableValues unreadable) : IStateMachineClient<TCommand, TResult>
 {
     // A command travels in one message, like the value of a register. A machine whose commands are bytes has room for a header of its own.
     private static readonly int MaxCommandBytes = IRegisterStore.MaxValueBytes + (typeof(TCommand) == typeof(ReadOnlyMemory<byte>) ? 16 * 1024 : 0);
@@ -27,7 +26,7 @@ internal class StateMachineClient<TCommand, TResult>(
 
     /// <summary>Returns a client whose commands outside sessions have these options.</summary>
     public StateMachineClient<TCommand, TResult> With(CallOptions options) =>
-        new(name, calls, commands, results, refuse, unreadable, refuseWrite) { Options = options };
+        new(name, calls, commands, results, refuse, unreadable) { Options = options };
 
     public Task<TResult> ApplyAsync(TCommand command, string? idempotencyKey = null, CancellationToken ct = default) =>
         Observed(command, isWrite: true, idempotencyKey, SendAsync(command, idempotencyKey, ct), ct);
@@ -79,7 +78,7 @@ internal class StateMachineClient<TCommand, TResult>(
             : outcome;
 
     private async Task<TResult> SendAsync(TCommand command, string? idempotencyKey, CancellationToken ct) =>
-        Decode(await calls.ApplyAsync(EncodeWrite(command), idempotencyKey, ct, Options).ConfigureAwait(false));
+        Decode(await calls.ApplyAsync(Encode(command), idempotencyKey, ct, Options).ConfigureAwait(false));
 
     private async Task<TResult> AskAsync(TCommand question, Consistency consistency, CancellationToken ct) =>
         Decode(await calls.QueryAsync(Encode(question), isLocal: consistency == Consistency.Local, ct).ConfigureAwait(false));
@@ -123,12 +122,6 @@ internal class StateMachineClient<TCommand, TResult>(
         }
     }
 
-    private Value EncodeWrite(TCommand command)
-    {
-        var encoded = Encode(command);
-        return refuseWrite?.Invoke(encoded) is { } refusal ? throw new ArgumentException(refusal, nameof(command)) : encoded;
-    }
-
     /// <exception cref="ArgumentException">The command cannot be encoded exactly, is too large, or makes no sense.</exception>
     private Value Encode(TCommand command)
     {
@@ -170,7 +163,7 @@ internal class StateMachineClient<TCommand, TResult>(
         private async Task<TResult> SendAsync(TCommand command, CancellationToken ct)
         {
             ObjectDisposedException.ThrowIf(isDisposed == 1, this);
-            return machine.Decode(await session.ApplyAsync(machine.EncodeWrite(command), ct).ConfigureAwait(false));
+            return machine.Decode(await session.ApplyAsync(machine.Encode(command), ct).ConfigureAwait(false));
         }
     }
 }

@@ -33,10 +33,14 @@ internal static class ConnectivityFormat
             {
                 LacksDecisions = m.LacksDecisions,
                 Withheld = m.Withheld.Convert(group => new GroupId(group)),
-                Versions = m.Versions.Convert(machine => new MachineVersion(new GroupId(machine.Group), machine.Newest)),
+                Versions = m.Versions.Convert(machine =>
+                    new MachineVersion(new GroupId(machine.Group), machine.Newest, new(machine.Shape, (ShapeStage)machine.ShapeStage))),
             },
         _ => null,
     };
+
+    private static Proto.MachineVersion ToProto(MachineVersion machine) =>
+        new() { Group = $"{machine.Group}", Newest = machine.Newest, Shape = machine.Shape.Hash, ShapeStage = (int)machine.Shape.Stage };
 
     private static Proto.Pong ToProto(Pong pong) => new()
     {
@@ -47,7 +51,7 @@ internal static class ConnectivityFormat
         Rules = pong.Rules,
         LacksDecisions = pong.LacksDecisions,
         Withheld = { pong.Withheld.Select(group => $"{group}") },
-        Versions = { pong.Versions.Select(machine => new Proto.MachineVersion { Group = $"{machine.Group}", Newest = machine.Newest }) },
+        Versions = { pong.Versions.Select(ToProto) },
         Hears = { pong.Hears.Select(node => node.ToString()) },
         Reports =
         {

@@ -8,12 +8,12 @@ internal readonly record struct HeardNode(NodeId Node, ulong Boot, EquatableArra
 /// <summary>A heartbeat between two nodes. All their groups share it.</summary>
 internal sealed record Ping(ulong Round, ulong Boot) : Message
 {
-    /// <summary>The groups whose state machine has versions on the sender. Most nodes have none, however many groups they host.</summary>
+    /// <summary>The groups whose state machine has versions or open additions on the sender. Most nodes have none.</summary>
     public EquatableArray<GroupId> Versioned { get; init; }
 }
 
 /// <summary>The <see cref="Log.IStateMachine.NewestVersion"/> of a group on one node.</summary>
-internal readonly record struct MachineVersion(GroupId Group, int Newest);
+internal readonly record struct MachineVersion(GroupId Group, int Newest, AnnouncedShape Shape = default);
 
 /// <param name="Asker">The process that sent the <see cref="Ping"/>.</param>
 /// <param name="IsNew">True if the sender's process began to hear other nodes so recently that it cannot have led.</param>
@@ -111,7 +111,7 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
 internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulong rules = 0, IReadOnlyList<MachineVersion>? hosted = null)
 {
     private readonly Dictionary<GroupId, MachineVersion> machines = (hosted ?? []).ToDictionary(machine => machine.Group);
-    private readonly EquatableArray<GroupId> versioned = new([.. Versioned(hosted).Select(machine => machine.Group)]);
+    private EquatableArray<GroupId> versioned = new([.. Versioned(hosted).Select(machine => machine.Group)]);
     private readonly SortedDictionary<NodeId, Answer> answers = [];
     private ImmutableArray<NodeId> peers = [];
     private ulong round;
@@ -140,6 +140,15 @@ internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulo
         peers = [.. nodes.Where(node => node != self).Distinct().Order()];
         foreach (var gone in answers.Keys.Except(peers).ToList())
             answers.Remove(gone);
+    }
+
+    /// <summary>Call this before the first round too, because an answer without the group says that its sender does not host it.</summary>
+    public void Announce(GroupId group, AnnouncedShape shape)
+    {
+        var wasOpen = machines[group].Shape.IsOpen;
+        machines[group] = machines[group] with { Shape = shape };
+        if (wasOpen != shape.IsOpen)
+            versioned = new([.. machines.Values.Where(each => each.Newest > 0 || each.Shape.IsOpen).Select(each => each.Group)]);
     }
 
     /// <summary>Begins a round. Returns true if the view has changed.</summary>

@@ -7,7 +7,8 @@ namespace Paxos.Actors.Log;
 
 /// <summary>
 /// Keeps a command out of the log until this node has applied the version that the command needs. The command then gets a later slot than
-/// that version. Replicas cannot check this themselves, because older code would apply the command anyway.
+/// that version. Replicas cannot check this themselves, because older code would apply the command anyway. A command that uses an addition
+/// without a version waits here too, until the members have agreed on it.
 /// </summary>
 internal sealed class VersionGate(NodeContext node, LogGroup log)
 {
@@ -18,8 +19,8 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
     public TimeSpan Patience { get; } =
         TimeSpan.FromTicks(Math.Min(node.Settings.SilentAfter.Ticks, node.Settings.OperationTimeout.Ticks / 2));
 
-    /// <summary>False if the state machine has no versions.</summary>
-    public bool IsNeeded => log.VersionOf is not null;
+    /// <summary>False if the state machine has no versions and no additions.</summary>
+    public bool IsNeeded => log.VersionOf is not null || log.Shapes?.HasAdditions == true;
 
     public bool IsEmpty => waiting.Count == 0;
 
@@ -29,24 +30,26 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
     public bool Admits(object call, Value command, Completion done)
     {
         int version;
+        string? addition;
         try
         {
-            version = log.VersionOf!(command);
+            version = log.VersionOf?.Invoke(command) ?? 0;
+            addition = version <= log.Board.Version ? log.Shapes?.AdditionIn(command, version) : null;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            done.Fail(new ArgumentException($"VersionOf has failed for this command: {e.Message}", e));
+            done.Fail(new ArgumentException($"VersionOf has failed for this command, or its JSON is invalid: {e.Message}", e));
             return false;
         }
-        if (version <= log.Board.Version)
+        if (version <= log.Board.Version && addition is null)
             return true;
         var limits = node.Settings.Log.Clients;
         if (Obstacles.Certain(version).Any() || waiting.Count >= limits.MaxPending || waitingBytes >= limits.MaxPendingBytes)
         {
-            done.Fail(Refusal(version));
+            done.Fail(Refusal(version, addition));
             return false;
         }
-        waiting.Add(new Waiting(call, done, version, command.Bytes.Length, node.Platform.NowMs));
+        waiting.Add(new Waiting(call, done, version, addition, command.Bytes.Length, node.Platform.NowMs));
         waitingBytes += command.Bytes.Length;
         return false;
     }
@@ -56,18 +59,23 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
     {
         var (inForce, overdueMs) = (log.Board.Version, node.Platform.NowMs - (long)Patience.TotalMilliseconds);
         var released = new List<object>();
+        var hasAdditions = log.Shapes?.HasAdditions == true;
         foreach (var each in waiting.Where(Ends))
         {
             waitingBytes -= each.Bytes;
-            if (each.Version <= inForce)
+            if (MayGo(each))
                 released.Add(each.Call);
             else
-                each.Done.Fail(Refusal(each.Version));
+                each.Done.Fail(Refusal(each.Version, each.Addition));
         }
         waiting.RemoveAll(Ends);
+        if (waiting.Exists(each => each.Addition is not null))
+            log.Shapes!.Want();
         return released;
 
-        bool Ends(Waiting each) => each.Version <= inForce || each.SinceMs <= overdueMs;
+        bool MayGo(Waiting each) => each.Version <= inForce && (each.Addition is null || !hasAdditions);
+
+        bool Ends(Waiting each) => MayGo(each) || each.SinceMs <= overdueMs;
     }
 
     public void Close()
@@ -76,11 +84,18 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
             each.Done.Fail(new NotAppliedException(NotAppliedReason.NoQuorum, "The node stopped before it sent the command."));
     }
 
+    private NotAppliedException Refusal(int version, string? addition) => addition is null ? Refusal(version) : new(
+        NotAppliedReason.Forming,
+        $"The command {addition}, which an earlier release of the state machine '{log.Group}' would misread. That works once all members "
+        + "are up, run this release, and have written it to their file 'shapes', but "
+        + $"{log.Shapes!.Obstacles(log, node.Self.Id, node.Board.Hearing).FirstOrDefault("this node has not done so yet")}. "
+        + "Nothing was applied.");
+
     private NotAppliedException Refusal(int version) => new(
         NotAppliedReason.Forming,
         $"The command needs version {version} of the state machine '{log.Group}', but version {log.Board.Version} is in force"
         + (Obstacles.All(version).ToList() is [_, ..] causes ? $", because {string.Join(", and ", causes)}." : " on this node so far.")
         + " Nothing was applied.");
 
-    private sealed record Waiting(object Call, Completion Done, int Version, int Bytes, long SinceMs);
+    private sealed record Waiting(object Call, Completion Done, int Version, string? Addition, int Bytes, long SinceMs);
 }

@@ -55,6 +55,9 @@ internal sealed record JsonShape
 
     internal bool IsUnion => IsOpaque && Cases is not null;
 
+    /// <summary>The names of the subtypes and the cases.</summary>
+    internal IEnumerable<string> Types => (Subtypes ?? []).Concat(Cases ?? []).Select(each => each.Key);
+
     internal string Form =>
         Keys is not null ? "a dictionary" : Items is not null ? "a list" : Properties is not null ? "an object" : "a value";
 

@@ -13,12 +13,7 @@ internal sealed class ShapeBuilder(JsonSerializerOptions options)
     private readonly List<JsonShape> shapes = [];
     private readonly Dictionary<(Type, Place, JsonConverter?), int> positions = [];
 
-    private enum Place
-    {
-        Value,
-        Subtype,
-        Key,
-    }
+    private enum Place { Value, Subtype, Key }
 
     /// <summary>Returns null unless the codec is a <see cref="JsonCodec{T}"/>.</summary>
     public static JsonShape[]? Of<T>(ICodec<T> codec)
@@ -47,7 +42,7 @@ internal sealed class ShapeBuilder(JsonSerializerOptions options)
         var (type, shape) = (Nullable.GetUnderlyingType(declared) ?? declared, new JsonShape());
         shapes.Add(shape);
         if (type.IsEnum && !IsOfRuntime(type))
-            DescribeEnum(shape, type, place == Place.Key ? value => AsKey(type, value) : AsValue(declared, converter));
+            DescribeEnum(shape, type, place == Place.Key ? AsKey(type) : AsValue(declared, converter));
         else if (converter is not null)
             shape.IsOpaque = true;
         else
@@ -132,15 +127,15 @@ internal sealed class ShapeBuilder(JsonSerializerOptions options)
         return value => JsonSerializer.SerializeToElement(value, declared, own);
     }
 
-    private JsonElement AsKey(Type type, object value)
+    private Func<object, JsonElement> AsKey(Type type)
     {
-        var dictionary = (IDictionary)Activator.CreateInstance(typeof(Dictionary<,>).MakeGenericType(type, typeof(int)))!;
-        dictionary[value] = 0;
         // A generated resolver of the app does not know this dictionary.
-        var reflecting = new JsonSerializerOptions(options) { TypeInfoResolver = Reflection, ReferenceHandler = null };
-        var name = JsonSerializer.SerializeToElement(dictionary, dictionary.GetType(), reflecting).EnumerateObject().First().Name;
-        return JsonSerializer.SerializeToElement(name, reflecting);
+        var own = new JsonSerializerOptions(options) { TypeInfoResolver = new DefaultJsonTypeInfoResolver(), ReferenceHandler = null };
+        return value =>
+        {
+            var dictionary = (IDictionary)Activator.CreateInstance(typeof(Dictionary<,>).MakeGenericType(type, typeof(int)))!;
+            dictionary[value] = 0;
+            return JsonSerializer.SerializeToElement(JsonSerializer.SerializeToNode((object)dictionary, own)!.AsObject().First().Key, own);
+        };
     }
-
-    private static DefaultJsonTypeInfoResolver Reflection => field ??= new();
 }

@@ -20,13 +20,19 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
 
     /// <summary>Returns a phrase for each loss. An unknown shape has none.</summary>
     /// <param name="root">The beginning of each path.</param>
-    public static List<string> Losses(JsonShape[]? before, JsonShape[]? after, Scope scope, string root)
+    /// <param name="counts">Selects the subtypes and cases of the root by their names. Inside another type, all of them count.</param>
+    public static List<string> Losses(JsonShape[]? before, JsonShape[]? after, Scope scope, string root, Func<string, bool>? counts = null)
     {
         if (before is null || after is null)
             return [];
-        var comparison = new ShapeComparison(before, after, scope);
-        comparison.Compare(0, 0, root);
+        var top = counts is null || before[0].Types.All(counts) || before[0].IsUnion != after[0].IsUnion
+            ? before[0]
+            : before[0] with { Subtypes = Counted(before[0].Subtypes), Cases = Counted(before[0].Cases) };
+        var comparison = new ShapeComparison([.. before, top], after, scope);
+        comparison.Compare(ReferenceEquals(top, before[0]) ? 0 : before.Length, 0, root);
         return comparison.losses;
+
+        Dictionary<string, int>? Counted(Dictionary<string, int>? types) => types?.Where(each => counts(each.Key)).ToDictionary();
     }
 
     /// <summary>Adds the computed properties of <paramref name="before"/> to the types that have their places in the other shape.</summary>
@@ -48,6 +54,13 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
         next.Cases?.ContainsKey(name) == true
             ? name
             : Closest(before[old.Cases![name]], after, next.Cases?.Where(each => !old.Cases.ContainsKey(each.Key)) ?? []);
+
+    /// <summary>Returns the subtypes and cases of the root that both shapes have, with their names in each.</summary>
+    public static IEnumerable<(string Old, string Next)> SharedTypes(JsonShape[]? before, JsonShape[]? after) =>
+        from old in after is null ? [] : before?[0].Types ?? []
+        let next = before![0].Cases?.ContainsKey(old) == true ? Successor(old, before, before[0], after!, after![0]) : old
+        where after![0].Types.Contains(next)
+        select (old, next);
 
     private static string? Closest(JsonShape old, JsonShape[] after, IEnumerable<KeyValuePair<string, int>> cases) => (
         from each in cases

@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using static Paxos.Actors.StateMachines.ShapeComparison;
 
@@ -13,6 +15,15 @@ internal sealed record ShapeRecord
 
     public JsonShape[]? Commands { get; init; }
 
+    /// <summary>The commands that may enter the log, if this node has promised more than all members have agreed on.</summary>
+    public JsonShape[]? Agreed { get; init; }
+
+    /// <summary>The subtypes and cases of the commands that this node has never applied, such as queries. 0.5.0 drops this list.</summary>
+    public string[]? Unlogged { get; init; }
+
+    /// <summary>Identifies the commands of a release. It is not stored.</summary>
+    internal ulong Hash { get; init; }
+
     /// <summary>Also null if the state has no enum.</summary>
     public JsonShape[]? State { get; init; }
 
@@ -23,14 +34,51 @@ internal sealed record ShapeRecord
     public static ShapeRecord Of(int newestVersion, JsonShape[]? commands, JsonShape[]? state)
     {
         var withEnums = state?.Any(shape => shape.Members is not null) == true ? state : null;
-        return new() { Version = newestVersion, IsInForce = newestVersion == 0, Commands = commands, State = withEnums };
+        return new()
+        {
+            Version = newestVersion,
+            IsInForce = newestVersion == 0,
+            Commands = commands,
+            State = withEnums,
+            Hash = XxHash3.HashToUInt64(JsonSerializer.SerializeToUtf8Bytes(commands!, ShapeRecordFormat.Default.JsonShapeArray)),
+        };
     }
+
+    /// <summary>Returns the description of a release with the types that the record of this node does not show as logged.</summary>
+    public ShapeRecord Following(ShapeRecord? recorded)
+    {
+        var logged = SharedTypes(recorded?.Commands, Commands).Where(type => recorded!.IsLogged(type.Old)).Select(type => type.Next);
+        // The record may know too little to name the types that were logged.
+        var isComparable = recorded is null || recorded.Commands?[0] is { IsUnknown: false } root && root.IsUnion == Commands?[0].IsUnion;
+        return this with { Unlogged = isComparable && Commands?[0].Types.Except(logged).ToArray() is [_, ..] names ? names : null };
+    }
+
+    public bool IsLogged(string type) => Unlogged?.Contains(type) != true;
+
+    public ShapeRecord AfterLogging(string? type) =>
+        type is null || IsLogged(type) ? this : this with { Unlogged = [.. Unlogged!.Except([type])] };
+
+    /// <summary>True if this record has exactly the commands of the release, so that it refuses a rollback that loses a part.</summary>
+    public bool Binds(ShapeRecord release) => IsInForce && release.Version >= Version && AreAlike(Commands, release.Commands);
+
+    public static bool AreAlike(JsonShape[]? one, JsonShape[]? other) =>
+        Losses(one, other, Scope.Everything, "").Count == 0 && Losses(other, one, Scope.Everything, "").Count == 0;
+
+    /// <summary>Returns the record that <see cref="Binds"/> the release. Its additions enter the log only after an agreement.</summary>
+    public ShapeRecord AfterPromise(ShapeRecord release) => this with
+    {
+        Version = IsInForce ? Version : 0,
+        IsInForce = true,
+        Commands = release.Commands,
+        Agreed = Agreed ?? Commands,
+        Unlogged = release.Unlogged,
+    };
 
     /// <summary>Returns what a release would read differently. A release below this version never applies its entries.</summary>
     public List<string> LossesIn(ShapeRecord release) => release.Version < Version
         ? []
         : [
-            .. Losses(Commands, release.Commands, Scope.Everything, "command")
+            .. Losses(Commands, release.Commands, Scope.Everything, "command", IsLogged)
                 .Concat(Losses(State, release.State, Scope.Enums, "state"))
                 .Union(Losses(LastState, release.State, Scope.Numbers, "state")),
         ];

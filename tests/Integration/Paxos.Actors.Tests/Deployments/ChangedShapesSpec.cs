@@ -39,10 +39,14 @@ public sealed class ChangedShapesSpec
     private enum NextExtras { None = 0, Gift = 1, Insured = 2, Card = 4 }
 
     [Fact]
-    public Task An_addition_without_a_version_is_refused_and_can_be_rolled_back() => VirtualTime.RunAsync(async () =>
+    [Trait("Tier", "ci")]
+    public Task An_addition_is_refused_while_a_member_is_down_and_can_be_rolled_back() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(nodes: 1, setup: First);
+        await using var cluster = await Simulated.StartAsync(setup: First);
         await DeployAsync(cluster, Unversioned);
+        await cluster.DeployAsync("b", Unversioned);
+        await cluster.ReadyAsync();
+        await cluster.StopAsync("c");
         var client = cluster.StartApp(setup: Unversioned);
 
         foreach (var orders in new[] { Orders<NextOrder>(cluster["a"]), Orders<NextOrder>(client) })
@@ -50,16 +54,17 @@ public sealed class ChangedShapesSpec
             await using var session = await orders.OpenSessionAsync(TimeSpan.FromSeconds(30));
             foreach (var (command, named) in Additions)
             {
-                await RefusedAsync(() => orders.ApplyAsync(command), named, "VersionOf");
-                await RefusedAsync(() => session.ApplyAsync(command), named, "VersionOf");
+                await WaitsAsync(() => orders.ApplyAsync(command), named);
+                await WaitsAsync(() => session.ApplyAsync(command), named);
             }
             // The default of Retries is not 0, and no release has declared the speed 9.
             await session.ApplyAsync(new(1, (NextSpeed)(orders == Orders<NextOrder>(cluster["a"]) ? 9 : 1)) { Lines = [new("tea")] });
             await orders.ApplyAsync(new(1) { Extras = NextExtras.Gift | NextExtras.Insured }, $"key-{session.Number}");
         }
-        await RefusedAsync(() => Orders<NextOrder>(cluster["a"]).ApplyAsync(new(1) { Retries = 0 }), "$.Retries");
+        await WaitsAsync(() => Orders<NextOrder>(cluster["a"]).ApplyAsync(new(1) { Retries = 0 }), "$.Retries");
         Assert.Equal(4, await Orders<NextOrder>(cluster["a"]).QueryAsync(new NextOrder(1) { DryRun = true }));
 
+        await cluster.DeployAsync("c", First);
         await DeployAsync(cluster, First);
         Assert.Equal(5, await Orders<Order>(cluster["a"]).ApplyAsync(new(1)));
     });
@@ -107,7 +112,8 @@ public sealed class ChangedShapesSpec
 
         await DoesNotStartAsync(cluster, Versions<Order>(newest: 2), "version 1", "command.DryRun");
         await DeployAsync(cluster, Versions<LastOrder>(newest: 1));
-        await RefusedAsync(() => Orders<LastOrder>(cluster["a"]).ApplyAsync(new() { IsUrgent = true }), "$.IsUrgent", "above 1");
+        await Orders<LastOrder>(cluster["a"]).ApplyAsync(new() { IsUrgent = true });
+        await DoesNotStartAsync(cluster, Versioned, "version 1", "command.IsUrgent");
     });
 
     [Fact]
@@ -205,6 +211,9 @@ public sealed class ChangedShapesSpec
 
     private static async Task RefusedAsync(Func<Task> call, params string[] parts) =>
         Names(await Assert.ThrowsAsync<ArgumentException>(call), parts);
+
+    private static async Task WaitsAsync(Func<Task> call, string part) =>
+        Names(await Assert.ThrowsAsync<NotAppliedException>(call), [part, "node c is not heard"]);
 
     private static void Names(Exception refusal, string[] parts) =>
         Assert.All(parts, part => Assert.Contains(part, refusal.Message, StringComparison.Ordinal));

@@ -21,6 +21,10 @@ public sealed class LogFormatTests
     [
         new Ping(1, 2),
         new Ping(1, 2) { Versioned = ImmutableArray.Create(new GroupId("stock")) },
+        new Pong(1, 9, 2, default, default)
+        {
+            Versions = ImmutableArray.Create(new MachineVersion(new GroupId("stock"), 0, new(ulong.MaxValue, ShapeStage.Promised))),
+        },
         new StateDigest(1000, ulong.MaxValue),
         new StateDigest(1000, 1) { StateHash = 0 },
         new StateWanted(new ReplicaPrint(1000, ulong.MaxValue, StateHash: null)),
