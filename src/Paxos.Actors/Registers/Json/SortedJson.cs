@@ -30,10 +30,8 @@ internal sealed class SortedJson
     [ThreadStatic]
     private static Output? current;
 
-    [ThreadStatic]
-    private static Output? idle;
-
     private readonly JsonSerializerOptions options;
+    private Output? idle;
 
     public SortedJson(JsonSerializerOptions own)
     {
@@ -46,15 +44,15 @@ internal sealed class SortedJson
 
     public byte[] Write<T>(T value)
     {
-        var (outer, output) = (current, idle?.Options == options ? idle : new Output(options));
-        (current, idle) = (output, null);
+        var (outer, output) = (current, Interlocked.Exchange(ref idle, null) ?? new Output(options));
+        current = output;
         try
         {
             JsonSerializer.Serialize(output.Writer, value, options);
             var bytes = output.Buffer.WrittenSpan.ToArray();
             output.Buffer.ResetWrittenCount();
             output.Writer.Reset();
-            idle = output.Buffer.Capacity <= MaxKeptBytes ? output : null;
+            Volatile.Write(ref idle, output.Buffer.Capacity <= MaxKeptBytes ? output : null);
             return bytes;
         }
         finally
@@ -98,10 +96,10 @@ internal sealed class SortedJson
     {
         private readonly Stack<int> starts = [];
         private readonly List<(int Start, int Length)> items = [];
+        private byte[] copy = [];
 
         public Output(JsonSerializerOptions options)
         {
-            Options = options;
             Writer = new(Buffer, new JsonWriterOptions
             {
                 Encoder = options.Encoder,
@@ -114,11 +112,11 @@ internal sealed class SortedJson
             });
         }
 
-        public JsonSerializerOptions Options { get; }
-
         public ArrayBufferWriter<byte> Buffer { get; } = new();
 
         public Utf8JsonWriter Writer { get; }
+
+        private static ReadOnlySpan<byte> Blanks => " \t\n"u8;
 
         public void Begin() => starts.Push(Buffer.WrittenCount + Writer.BytesPending);
 
@@ -129,7 +127,7 @@ internal sealed class SortedJson
             if (collection is ICollection { Count: < 2 } || !IsUnordered(collection.GetType()))
                 return;
             Writer.Flush();
-            var text = MemoryMarshal.AsMemory(Buffer.WrittenMemory).Span[start..].TrimStart(", \t\n"u8);
+            var text = MemoryMarshal.AsMemory(Buffer.WrittenMemory).Span[start..].TrimStart((byte)',').TrimStart(Blanks);
             // A converter of the app may have written the collection somewhere else.
             if (text.IsEmpty)
                 return;
@@ -147,41 +145,55 @@ internal sealed class SortedJson
             Sort(text);
         }
 
+        // Splits the text at its outermost commas. The text is valid, so a Utf8JsonReader would only cost time.
         private void FindItems(ReadOnlySpan<byte> text)
         {
             items.Clear();
-            var reader = new Utf8JsonReader(text, new JsonReaderOptions { MaxDepth = int.MaxValue });
-            reader.Read();
-            while (reader.Read() && reader.CurrentDepth > 0)
+            var (start, depth) = (1, 0);
+            for (var at = 1; depth >= 0; at++)
             {
-                var start = (int)reader.TokenStartIndex;
-                reader.Skip();
-                items.Add((start, (int)reader.BytesConsumed - start));
+                switch (text[at])
+                {
+                    case (byte)'"':
+                        while (text[++at] != '"')
+                            at += text[at] == '\\' ? 1 : 0;
+                        break;
+                    case (byte)'[' or (byte)'{':
+                        depth++;
+                        break;
+                    case (byte)',' when depth == 0:
+                        items.Add((start, at - start));
+                        start = at + 1;
+                        break;
+                    case (byte)']' or (byte)'}' when --depth < 0:
+                        items.Add((start, text[start..at].TrimEnd(Blanks).Length));
+                        break;
+                }
             }
         }
 
-        // All items have the same separator between them.
         private void Sort(Span<byte> text)
         {
-            if (items is not [var first, var second, ..])
+            if (items is not [var (at, _), _, ..])
                 return;
-            var copy = ArrayPool<byte>.Shared.Rent(text.Length);
+            if (copy.Length < text.Length)
+                copy = new byte[Buffer.Capacity];
             text.CopyTo(copy);
-            var separator = copy.AsSpan((first.Start + first.Length)..second.Start);
-            items.Sort((one, other) => copy.AsSpan(one.Start, one.Length).SequenceCompareTo(copy.AsSpan(other.Start, other.Length)));
-            var at = first.Start;
-            foreach (var (start, length) in items)
+            CollectionsMarshal.AsSpan(items).Sort(new ByBytes(copy));
+            for (var i = 0; i < items.Count; i++)
             {
-                if (at > first.Start)
-                {
-                    separator.CopyTo(text[at..]);
-                    at += separator.Length;
-                }
-                copy.AsSpan(start, length).CopyTo(text[at..]);
-                at += length;
+                if (i > 0)
+                    text[at++] = (byte)',';
+                copy.AsSpan(items[i].Start, items[i].Length).CopyTo(text[at..]);
+                at += items[i].Length;
             }
-            ArrayPool<byte>.Shared.Return(copy);
         }
+    }
+
+    private readonly struct ByBytes(byte[] text) : IComparer<(int Start, int Length)>
+    {
+        public int Compare((int Start, int Length) x, (int Start, int Length) y) =>
+            text.AsSpan(x.Start, x.Length).SequenceCompareTo(text.AsSpan(y.Start, y.Length));
     }
 
     // The serializer would write the offset of the process's time zone. A reader gets its own local time from any offset.

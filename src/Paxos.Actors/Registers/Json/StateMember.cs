@@ -40,7 +40,7 @@ internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, 
     [
         .. from field in DataFields(info.Type)
            where !field.Name.EndsWith(BackingField, StringComparison.Ordinal) && !Of(info).Any(member => member.Member == field)
-           where !BacksProperty(SourceName(field), info)
+           where !BacksProperty(Immutability.NameOf(field), info)
            select new StateMember(field, field.FieldType, IsPublic: false, IsStored: true, Json: null),
     ]);
 

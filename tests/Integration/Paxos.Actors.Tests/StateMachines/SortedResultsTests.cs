@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Registers;
@@ -44,6 +45,16 @@ public sealed class SortedResultsTests
         AssertIs(Keys, keys => new NumberOrSet(keys.ToHashSet()));
         AssertIs<Dictionary<string, int>>(Pairs, keys => new Counted(keys));
         AssertIs<Tags>($$"""{"type":"more","$values":{{Keys}}}""", keys => new MoreTags { keys[0], keys[1], keys[2] });
+    }
+
+    [Fact]
+    public void The_signs_of_JSON_in_a_text_end_no_item()
+    {
+        const string Signs = "\",]}[{\\";
+        var relaxed = new JsonSerializerOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+        var expected = JsonSerializer.Serialize(Orders[0].Order(StringComparer.Ordinal).Select(key => key + Signs), relaxed);
+
+        AssertIs(expected, keys => keys.Select(key => key + Signs).ToHashSet(), relaxed);
     }
 
     [Fact]
