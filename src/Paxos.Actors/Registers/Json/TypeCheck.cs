@@ -33,7 +33,8 @@ internal static class TypeCheck
                 return !seen.Add((model.Type, isNew)) ? [] : check(model, path, isNew) is { } problem ? [problem] :
                 [
                     .. model.Item is { } item ? Visit(item.Type, $"{path}[…]") : [],
-                    .. model.Subtypes.SelectMany(subtype => Visit(subtype.Type, Remedy.NameOf(subtype.Type))),
+                    .. model.Subtypes.SelectMany(each => Visit(each.Type,
+                        model.Kind == TypeKind.Union ? $"{path}(union case {Remedy.NameOf(each.Type)})" : Remedy.NameOf(each.Type))),
                     .. MembersOf(model).Where(member => member is { IsRead: true, Json.CustomConverter: null }).SelectMany(member => Visit(
                         member.Type, $"{path}.{member.Name}", member.Json!.ObjectCreationHandling != JsonObjectCreationHandling.Populate)),
                 ];
