@@ -8,7 +8,7 @@ using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
-/// <summary>What a member does for its groups in a coordinated shutdown: it hands over its leaderships, and saves the app's machines.</summary>
+/// <summary>In a coordinated shutdown, hands over a member's leaderships, and then lets it save the app's machines.</summary>
 internal sealed class NodeShutdown(NodeContext node, IActorRef endpoint, CoordinatedShutdown shutdown, ILoggingAdapter logger)
 {
     // The other actors must stop within the same phase.

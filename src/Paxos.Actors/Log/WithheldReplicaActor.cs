@@ -50,7 +50,8 @@ internal sealed class WithheldReplicaActor(LogContext log) : UntypedActor, IWith
                 download.FetchEntries(delivery.From, recorded.Slot);
                 FetchChunk();
                 break;
-            case Delivery { Message: SnapshotChunk chunk } delivery when chunk.Slot >= recorded.Slot && download.TryTake(delivery.From, chunk):
+            case Delivery { Message: SnapshotChunk chunk } delivery
+                when chunk.Slot >= recorded.Slot && download.TryTake(delivery.From, chunk):
                 On(chunk);
                 break;
             case Delivery { Message: AcceptResults order } when order.Boot == log.Group.Node.Board.Hearing.Boot:
@@ -72,7 +73,8 @@ internal sealed class WithheldReplicaActor(LogContext log) : UntypedActor, IWith
     }
 
     // A replica that has differed from others may be the only right one, so a majority does not vouch for its successor.
-    private bool IsGood(StateOffered offer) => offer.Slot == recorded.Slot && (offer.IsProven || !DifferingState.HasDiffered(log.Snapshots));
+    private bool IsGood(StateOffered offer) =>
+        offer.Slot == recorded.Slot && (offer.IsProven || !DifferingState.HasDiffered(log.Snapshots));
 
     private void FetchChunk()
     {

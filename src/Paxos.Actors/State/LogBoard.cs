@@ -62,7 +62,7 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     public ulong SnapshotSlot => Volatile.Read(ref snapshotSlot);
 
     /// <summary>The slot of a recorded digest that the replay has not matched yet, or 0. DigestRecord writes it.</summary>
-    /// <remarks>It is set before the group's first heartbeat. The learner itself withholds the replica, so a stale value serves nothing.</remarks>
+    /// <remarks>It is set when the group opens. The learner itself withholds the replica, so a stale value serves nothing.</remarks>
     public ulong UncheckedUntil => Volatile.Read(ref uncheckedUntil);
 
     /// <summary>Null until the learner starts. Only the learner's thread uses it, so it is never stale.</summary>

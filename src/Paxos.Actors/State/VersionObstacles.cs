@@ -25,7 +25,8 @@ internal sealed class VersionObstacles(LogGroup log, NodeId self, Connectivity v
     /// <summary>Also names the members that are down or withhold their replica, because they may need an older release.</summary>
     public IEnumerable<string> All(int version) => Certain(version)
         .Concat(Others.Where(node => !view.Hears(node)).Select(node => $"node {node} is not heard"))
-        .Concat(Others.Where(node => view.Withholds(node, log.Group)).Select(node => $"the replay of node {node} has not passed its check"));
+        .Concat(Others.Where(node => view.Withholds(node, log.Group))
+            .Select(node => $"the replay of node {node} has not passed its check"));
 
     /// <summary>Returns why the newest version of this node is not in force, or null if it is or soon will be.</summary>
     public string? Notice() => log.Board.Version < log.NewestVersion && All(log.NewestVersion).ToList() is [_, ..] obstacles

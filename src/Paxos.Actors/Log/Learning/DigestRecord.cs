@@ -4,7 +4,7 @@ using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
 
-/// <summary>The record against which this node checks a replay of an app's machine. It shows on the board whether a check is open.</summary>
+/// <summary>The record against which this node checks a replay of an app's machine. It shows an open check on the board.</summary>
 /// <remarks>The learner uses it, and the <see cref="WithheldReplicaActor"/> while there is no learner.</remarks>
 internal sealed class DigestRecord(DigestFile file, LogBoard board, Type machine)
 {

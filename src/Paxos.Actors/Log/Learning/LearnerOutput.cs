@@ -88,8 +88,9 @@ internal sealed class LearnerOutput
     /// <summary>Answers only after <see cref="BeginWatches"/>, which makes the waiting watches ask again.</summary>
     public void On(BeginWatch begin)
     {
-        if (haveWatchesBegun)
-            watches.Tell(new AddWatcher(begin.Watcher, replica.Index, replica.Query(machine => begin.Watcher.Read(machine, replica.Index))));
+        if (!haveWatchesBegun)
+            return;
+        watches.Tell(new AddWatcher(begin.Watcher, replica.Index, replica.Query(machine => begin.Watcher.Read(machine, replica.Index))));
     }
 
     public void TellProgress()

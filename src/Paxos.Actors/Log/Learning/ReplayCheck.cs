@@ -30,7 +30,7 @@ internal sealed class ReplayCheck(LogContext log, Replica replica, CheckedReplay
             replay.Expected = print;
     }
 
-    /// <summary>Call this after each step of the learner. A quiet group is recorded at once, and a busy one once in each interval.</summary>
+    /// <summary>Call this after each step of the learner. A quiet group is recorded at once, and a busy one each second.</summary>
     public void OnStep()
     {
         if (log.Record is not { } record || IsPending)
@@ -77,7 +77,7 @@ internal sealed class ReplayCheck(LogContext log, Replica replica, CheckedReplay
     {
         if (replay.Expected is not { } print)
             return;
-        logger.Info("Group {0}: an operator has accepted the results of the replay up to slot {1}, unchecked.", log.Group.Group, print.Slot);
+        logger.Info("Group {0}: an operator has accepted the unchecked replay up to slot {1}.", log.Group.Group, print.Slot);
         Discard();
     }
 

@@ -29,7 +29,7 @@ internal sealed class ReplicaChecks(
 
     public void On(NodeId from, StateDigest digest) => digests.On(from, digest, replica, Voters, effects);
 
-    /// <summary>Returns the offer for a node whose replay differs, or null if this replica may not continue what that node has recorded.</summary>
+    /// <summary>Returns an offer for a node whose replay differs, or null if this replica may contradict that node's record.</summary>
     public StateOffered? OfferFor(ReplicaPrint recorded) => recorded.Matches(replica) is var matches
         && !replica.RestoreChangedHash && (matches ?? digests.AgreedSlot >= recorded.Slot)
             ? new StateOffered(recorded.Slot, IsProven: matches is true)

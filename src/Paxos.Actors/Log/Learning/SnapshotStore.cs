@@ -94,7 +94,7 @@ internal sealed class SnapshotStore(LogContext log, Action onReplacing, IActorRe
     public bool Accept(ulong slot, Action<Stream> restore) =>
         log.Snapshots.Accept(slot, StopsIfItFails(restore), OnReceivedDamaged, onIntact: onReplacing);
 
-    /// <summary>The checksums of the file have matched, so the same code would fail again. Only the disk and the memory may recover.</summary>
+    /// <summary>The checksums have matched, so the same code would fail again. Only the disk and the memory may recover.</summary>
     public static Action<Stream> StopsIfItFails(Action<Stream> restore) => snapshot =>
     {
         try

@@ -23,7 +23,7 @@ internal sealed class StopSnapshots(LogContext log, Replica replica, ILoggingAda
 
     private (ulong Index, int Version) Current => (replica.Index, replica.Version);
 
-    /// <summary>Restores the newest intact file, and starts the learner at the older ordinary snapshot. False: there is no such file.</summary>
+    /// <summary>Restores the newest intact file, and starts the learner at the ordinary snapshot. False: there is no such file.</summary>
     public bool TryStart(Learner learner, Effects effects)
     {
         if (log.Record is null || Files.Beside(SnapshotFiles.AtStop) is not [_, ..] all)

@@ -18,7 +18,7 @@ internal static class PrivateFiles
         return new FileStream(path, options);
     }
 
-    /// <summary>Replaces the content of a small file in place and without a sync, so that a crash finds the old content or the new one.</summary>
+    /// <summary>Writes a small file in place and without a sync, so that a crash finds the old content or the new one.</summary>
     public static void Overwrite(string path, ReadOnlySpan<byte> bytes)
     {
         using var file = Open(path, FileMode.OpenOrCreate, FileShare.ReadWrite | FileShare.Delete);

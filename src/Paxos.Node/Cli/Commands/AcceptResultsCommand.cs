@@ -21,7 +21,8 @@ internal static class AcceptResultsCommand
     {
         using var node = run.Connect();
         var client = new MemberClient(node);
-        var outcome = await EndpointRound.RunAsync(node, run.Endpoints, (endpoint, token) => client.AcceptAsync(endpoint, request, token), ct);
+        var outcome = await EndpointRound.RunAsync(
+            node, run.Endpoints, (endpoint, token) => client.AcceptAsync(endpoint, request, token), ct);
         if (outcome.Answer is not Answer.Document<AcceptedDocument> { Content: var result })
             return await MembersCommand.FailAsync(run, outcome, "some nodes may have accepted the results. You can repeat the command:");
         await run.Output.WriteLineAsync(

@@ -7,13 +7,13 @@ internal readonly record struct ReplicaPrint(ulong Slot, ulong Digest, ulong? St
     public static ReplicaPrint Of(Replica replica) => new(replica.AppliedSlot, replica.Digest, replica.StateHashAt(replica.AppliedSlot));
 
     /// <summary>Returns true if the replica has computed the same, or null if it does not know its digest after the slot.</summary>
-    /// <remarks>A hash counts only if both have one. A release may add a hash, and one that changes it is reported at its restore.</remarks>
+    /// <remarks>A hash counts only if both have one, because a release may add it. A restore reports a changed hash itself.</remarks>
     public bool? Matches(Replica replica) => replica.RecentDigestAt(Slot) is { } digest
         ? digest == Digest && (StateHash is null || replica.RestoreChangedHash || (replica.StateHashAt(Slot) ?? StateHash) == StateHash)
         : null;
 }
 
-/// <summary>Gives a learner's entries to its replica, and compares the replay with what an earlier replica of this node has computed.</summary>
+/// <summary>Gives a learner's entries to its replica, and compares the replay with what this node has computed before.</summary>
 /// <remarks>
 /// The replica may begin with a snapshot that is newer than the one from which the learner begins. It then skips the entries that it has,
 /// while the learner follows the log as if that snapshot did not exist. So the log is never trimmed up to such a snapshot.

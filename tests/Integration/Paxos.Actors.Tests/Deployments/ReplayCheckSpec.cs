@@ -185,7 +185,10 @@ public sealed class ReplayCheckSpec
         await using var cluster = await StartAsync(nodes: 1);
 
         foreach (var name in (string[])["default", "shoq"])
-            Assert.Contains($"'{name}'", (await Assert.ThrowsAsync<ArgumentException>(() => cluster["a"].AcceptResultsAsync(name))).Message);
+        {
+            var refused = await Assert.ThrowsAsync<ArgumentException>(() => cluster["a"].AcceptResultsAsync(name));
+            Assert.Contains($"'{name}'", refused.Message, StringComparison.Ordinal);
+        }
     });
 
     private static async Task<SimulatedCluster> StartAsync(string settings = "", Release? release = null, int nodes = 3)
