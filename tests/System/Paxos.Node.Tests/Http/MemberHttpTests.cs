@@ -22,7 +22,11 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         server = await HttpServer.StartAsync(
-            new(new HostPort("127.0.0.1", 0), new StandInDecisions(), Registers: null, mistakes.Add) { Members = members });
+            new(new HostPort("127.0.0.1", 0), new StandInDecisions(), Registers: null, mistakes.Add)
+            {
+                Members = members,
+                AcceptResults = (machine, _) => Task.FromResult<IReadOnlyList<string>>(machine == "stock" ? ["a", "c"] : []),
+            });
         http.BaseAddress = new Uri(server.Url);
     }
 
@@ -118,6 +122,12 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
         Assert.Equal("resumed", (await CommandLineRun.Of("healing", "resume", "--endpoints", server.Url)).Output.Trim());
         Assert.Equal(["pause", "resume"], members.Asked);
     }
+
+    [Theory]
+    [InlineData("stock", "accepted on a, c")]
+    [InlineData("bank", "no member that is up withholds its replica")]
+    public async Task The_command_accept_results_names_the_nodes_that_have_accepted(string machine, string printed) =>
+        Assert.Equal(printed, (await CommandLineRun.Of("accept-results", machine, "--endpoints", server.Url)).Output.Trim());
 
     [Fact]
     public async Task The_commands_print_the_configuration()
