@@ -59,10 +59,10 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         replica = log.NewReplica();
         report = new ReplicaReport(log, replica, logger);
         var consumer = new CheckedReplay(replica);
-        replay = new ReplayCheck(log, replica, consumer, Timers, logger);
         learner = log.Protocol.CreateLearner(node.Self.Id, log.First, consumer, log.Options, log.Votes);
         var self = Self;
         var differing = new DifferingState(log, replica, Wake, logger);
+        replay = new ReplayCheck(log, replica, consumer, differing, Timers, logger);
         checks = new ReplicaChecks(log, replica, differing, report, effects, Timers);
         compaction = new LogCompaction(log, learner, Timers, logger);
         snapshots = new LearnerSnapshots(log, learner, replica, consumer, differing, compaction, Context, Timers, logger);
@@ -215,7 +215,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 compaction.DiscardThrough(learner.AppliedThrough, "damaged records");
                 break;
             case ReplicaChecks.CompareDigests:
-                checks.OnTimer();
+                checks.OnTimer(isSilent: replay.IsPending);
                 break;
             case ReplayCheck.PauseEnded:
                 replay.OnPauseEnded();

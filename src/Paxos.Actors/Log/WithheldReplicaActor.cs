@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Roles;
-using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Membership;
 using Paxos.Remoting;

@@ -54,7 +54,7 @@ internal static class ClusterRecovery
         {
             var scratch = Path.Combine(unfinished, NewDirectory.Scratch);
             PrivateFiles.CreateDirectory(scratch);
-            using var old = OfflineNode.Open(survivor, scratch, database);
+            using var old = OfflineNode.Open(survivor, scratch, database, usesStops: true);
             if (!isPartial && old.IsJournalElsewhere)
             {
                 throw new InvalidDataException(

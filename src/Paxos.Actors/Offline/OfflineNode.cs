@@ -27,6 +27,8 @@ internal sealed class OfflineNode : IDisposable
 
     private OfflineNode(string directory, string scratch) => (this.directory, this.scratch) = (directory, scratch);
 
+    private bool UsesStops { get; init; }
+
     public Identity Identity { get; private set; } = null!;
 
     /// <summary>False: the node has never taken part in a cluster.</summary>
@@ -78,12 +80,13 @@ internal sealed class OfflineNode : IDisposable
 
     /// <param name="scratch">An empty directory for a copy of the journal.</param>
     /// <param name="database">The journal in the node's settings. It is read unless the node has used its file last.</param>
+    /// <param name="usesStops">True: a log begins at the intact snapshot of an orderly stop, if that is the newest.</param>
     /// <exception cref="PaxosConfigurationException">
     /// The directory is in use, does not belong to a node, or belongs to a node of a newer version.
     /// </exception>
-    public static OfflineNode Open(string directory, string scratch, JournalDatabase? database = null)
+    public static OfflineNode Open(string directory, string scratch, JournalDatabase? database = null, bool usesStops = false)
     {
-        var node = new OfflineNode(Path.GetFullPath(directory), scratch);
+        var node = new OfflineNode(Path.GetFullPath(directory), scratch) { UsesStops = usesStops };
         try
         {
             node.Read(database);
@@ -341,8 +344,8 @@ internal sealed class OfflineNode : IDisposable
     private void ReadLogs(OfflineJournal? journal, IReadOnlyCollection<PersistenceId> ids)
     {
         var protocols = ProtocolsFile.Read(directory) ?? new Dictionary<string, string>();
-        var snapshots = SnapshotFiles.Find(Path.Combine(directory, DataDirectory.Snapshots))
-            .Select(found => OfflineSnapshot.Read(Identity.Cluster, found.Group, found.Slot, found.Path)).ToLookup(snapshot => snapshot.Group);
+        var snapshots = Snapshots("").Concat(UsesStops ? Snapshots(SnapshotFiles.AtStop).Where(stop => stop.State is not null) : [])
+            .OrderByDescending(snapshot => snapshot.Slot).ToLookup(snapshot => snapshot.Group);
         var roles = ids.Where(id => id.IsOfLog).ToLookup(id => new GroupId(id.Group), id => id.Role);
         Logs =
         [
@@ -352,6 +355,10 @@ internal sealed class OfflineNode : IDisposable
         ];
         foreach (var log in Logs)
             Check(log);
+
+        IEnumerable<OfflineSnapshot> Snapshots(string suffix) =>
+            SnapshotFiles.Find(Path.Combine(directory, DataDirectory.Snapshots), suffix)
+                .Select(found => OfflineSnapshot.Read(Identity.Cluster, found.Group, found.Slot, found.Path));
 
         string ProtocolOf(GroupId group)
         {

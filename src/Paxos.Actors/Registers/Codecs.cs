@@ -84,7 +84,7 @@ internal static class Codecs
     }
 
     // A command may leave null or half a surrogate pair in the state. Those begin with a byte that UTF-8 never has.
-    private sealed class AnyText : ICodec<string?>
+    internal sealed class AnyText : ICodec<string?>
     {
         private const byte Null = 0xFE;
         private const byte Escaped = 0xFF;

@@ -2,7 +2,7 @@ namespace Paxos.Actors.StateMachines;
 
 /// <summary>
 /// The nodes compare the state of a <see cref="StateMachine{TCommand,TResult}"/> that implements this interface, and not only its results.
-/// A difference is logged and shown in the status. It stops no node.
+/// A difference between nodes is logged and shown in the status, but stops no node. A node withholds a replay that gives another hash.
 /// </summary>
 public interface IHashedMachine
 {

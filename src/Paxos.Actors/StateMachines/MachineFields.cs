@@ -80,7 +80,8 @@ internal sealed class MachineFields
         {
             var reasons = string.Join(", and ", parts.Select(each => $"'{each.Path}' {each.Reason}"));
             return $"A command that throws cannot be undone, because {reasons}. "
-                + "Mark a service, a cache or a constant table with [NotState]. Move other data into State, with immutable types. "
+                + "Mark a service, a cache or a constant table with [NotState], but only if it cannot make the replicas differ: instead of "
+                + "a clock, use context.TimeMs or context.WallMs. Move other data into State, with immutable types. "
                 + $"If Restore fills the member, you can instead {declare}";
         }
         return OutsideSnapshots(data).Select(Immutability.NameOf).ToList() is [_, ..] lost

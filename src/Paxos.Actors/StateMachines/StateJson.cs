@@ -33,15 +33,16 @@ internal sealed class StateJson<T>
 
     public static StateJson<T> Of(JsonCodec<T> codec) => Known.GetValue(codec.Options, static options => new(options));
 
+    /// <param name="mayExtend">False: a state that plain JSON cannot hold is refused.</param>
     /// <param name="onChange">Gets the member and the remedy if the state would not be read back exactly. It must throw.</param>
     /// <exception cref="ArgumentException">The state would not be read back whole.</exception>
-    public ReadOnlyMemory<byte> Encode(T state, Action<string> onChange)
+    public ReadOnlyMemory<byte> Encode(T state, bool mayExtend, Action<string> onChange)
     {
         try
         {
             return Plain.Encode(state, onChange);
         }
-        catch (ArgumentException)
+        catch (ArgumentException) when (mayExtend)
         {
             return (byte[])[ExtendedMark, .. Extended.Encode(state, onChange).Span];
         }

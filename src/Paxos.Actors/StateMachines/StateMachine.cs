@@ -24,8 +24,8 @@ public abstract class StateMachine<TCommand, TResult>
     /// <summary>The size to which the current command may grow the state, in bytes. 0: there is no limit.</summary>
     internal long LimitBytes { get; set; }
 
-    /// <inheritdoc cref="IStateMachine.NeedsParameters"/>
-    internal bool NeedsParameters { get; set; } = true;
+    /// <inheritdoc cref="IStateMachine.SnapshotRules"/>
+    internal EntryRules SnapshotRules { get; set; } = new(LogRules.Newest);
 
     /// <summary>True for a machine of this library, whose results change only with the log rules.</summary>
     internal virtual bool IsBuiltIn => false;

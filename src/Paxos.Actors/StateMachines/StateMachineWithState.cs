@@ -31,7 +31,7 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
         this.codec = codec ?? Codecs.ForState<TState>();
         if (this.codec is JsonCodec<TState> { TypeChange: { } change })
             throw Changed(change);
-        _ = Encode(initial);
+        _ = Encode(initial, isLossless: true);
         State = stateBefore = initial;
         fields = MachineFields.Of(GetType());
         fieldsBefore = new object?[fields.Count];
@@ -66,11 +66,11 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
     /// <summary>Encodes <see cref="State"/>. If JSON would change it, the snapshot fails, and the log keeps its entries.</summary>
     public override Action<Stream> Freeze()
     {
-        var frozen = State;
+        var (frozen, isLossless) = (State, SnapshotRules.SnapshotsAreLossless);
         if (IsImmutable)
-            return snapshot => snapshot.Write(Encode(frozen).Span);
+            return snapshot => snapshot.Write(Encode(frozen, isLossless).Span);
         // A codec may return memory that belongs to the state.
-        var bytes = Encode(frozen).ToArray();
+        var bytes = Encode(frozen, isLossless).ToArray();
         return snapshot => snapshot.Write(bytes);
     }
 
@@ -83,11 +83,17 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
         using var buffer = new MemoryStream();
         snapshot.CopyTo(buffer);
         var bytes = buffer.GetBuffer().AsMemory(0, (int)buffer.Length);
-        State = codec is JsonCodec<TState> json ? StateJson<TState>.Of(json).Decode(bytes, NeedsParameters) : codec.Decode(bytes);
+        State = codec is JsonCodec<TState> json
+            ? StateJson<TState>.Of(json).Decode(bytes, SnapshotRules.SnapshotsNeedParameters)
+            : codec.Decode(bytes);
     }
 
-    private ReadOnlyMemory<byte> Encode(TState state) =>
-        codec is JsonCodec<TState> json ? StateJson<TState>.Of(json).Encode(state, change => throw Changed(change)) : codec.Encode(state);
+    private ReadOnlyMemory<byte> Encode(TState state, bool isLossless) => codec switch
+    {
+        JsonCodec<TState> json => StateJson<TState>.Of(json).Encode(state, isLossless, change => throw Changed(change)),
+        Codecs.AnyText when !isLossless => Codecs.For<TState>().Encode(state),
+        _ => codec.Encode(state),
+    };
 
     private ArgumentException Changed(string change) => new($"A snapshot would change the state of {GetType().Name}. {change}");
 }

@@ -26,12 +26,14 @@ internal static class StoredProperties
         catch (UnknownPropertyException e)
         {
             throw new FormatException($"The state's type lacks {e.Path}. The snapshot contains that property. "
-                + "Declare that property again, with [JsonIgnore] to discard it.");
+                + "If you have renamed it, keep its stored name with [JsonPropertyName]. Only to discard its data, declare that property "
+                + "again with [JsonIgnore].");
         }
         catch (JsonException e)
         {
-            throw new FormatException($"The snapshot lacks a value for a constructor at {e.Path}. {e.Message} Give that parameter a "
-                + "default, which the stored state then gets. In a struct, also mark the constructor with [JsonConstructor].", e);
+            throw new FormatException($"The snapshot lacks a value for a constructor at {e.Path}. {e.Message} If you have renamed it, "
+                + "keep its stored name with [JsonPropertyName]. Give that parameter a default if it is new, and do not make it required. "
+                + "In a struct, also mark the constructor with [JsonConstructor]. If results have it, see docs/guide/changes.md.", e);
         }
     }
 

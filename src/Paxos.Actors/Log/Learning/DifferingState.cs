@@ -60,7 +60,9 @@ internal sealed class DifferingState
     }
 
     /// <summary>True from a difference in results or in the hash until a majority agrees with the replica.</summary>
-    public bool IsUnsettled => since is not null || inHash.Slot is not null;
+    public bool IsUnsettled => since is not null || IsHashInDoubt;
+
+    public bool IsHashInDoubt => inHash.Slot is not null;
 
     private SnapshotFiles Snapshots => log.Snapshots;
 

@@ -70,9 +70,9 @@ internal sealed class LearnerOutput
     /// <summary>Lets the watches go on from the history of a replica that has just started or was restored.</summary>
     public void BeginWatches()
     {
-        if (replay.IsPending)
+        haveWatchesBegun = !replay.IsPending;
+        if (!haveWatchesBegun)
             return;
-        haveWatchesBegun = true;
         var (wholeAfter, items) = replica.History;
         watches.Tell(new WatchesBegin(replica.Index, wholeAfter, items));
     }

@@ -87,10 +87,10 @@ internal sealed class LearnerSnapshots
         compaction.OnStep(effects);
     }
 
-    /// <summary>Saves the machine at an orderly stop, unless its state is in doubt.</summary>
+    /// <summary>Saves a checked replica at an orderly stop, unless it differs from others.</summary>
     public void OnOrderlyStop(TimeSpan within)
     {
-        if (!replay.IsPending && !differing.IsUnsettled)
+        if (!differing.IsUnsettled)
             atStop.Write(within);
     }
 

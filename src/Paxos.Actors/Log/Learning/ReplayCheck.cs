@@ -9,7 +9,8 @@ namespace Paxos.Actors.Log;
 /// Invariant: until the replay has passed the record, the record stays, and the replica is neither served, saved nor compared. A built-in
 /// machine has no record.
 /// </remarks>
-internal sealed class ReplayCheck(LogContext log, Replica replica, CheckedReplay replay, ITimerScheduler timers, ILoggingAdapter logger)
+internal sealed class ReplayCheck(
+    LogContext log, Replica replica, CheckedReplay replay, DifferingState differing, ITimerScheduler timers, ILoggingAdapter logger)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -26,8 +27,9 @@ internal sealed class ReplayCheck(LogContext log, Replica replica, CheckedReplay
         if (log.Record?.Open?.Print is not { } print)
             return;
         recordedSlot = print.Slot;
+        // A hash that is known to differ between nodes only warns. It would differ in each replay too.
         if (print.Slot > replica.AppliedSlot)
-            replay.Expected = print;
+            replay.Expected = differing.IsHashInDoubt ? print with { StateHash = null } : print;
     }
 
     /// <summary>Call this after each step of the learner. A quiet group is recorded at once, and a busy one each second.</summary>

@@ -25,7 +25,8 @@ internal sealed class ReplicaChecks(
             timers.StartSingleTimer(CompareDigests.Instance, CompareDigests.Instance, log.Group.Node.Draw(pause / 2, pause));
     }
 
-    public void OnTimer() => digests.OnTimer(replica, Voters, effects);
+    /// <param name="isSilent">True: the wait ends, but no other node hears of this replica.</param>
+    public void OnTimer(bool isSilent) => digests.OnTimer(replica, Voters, isSilent ? new Effects() : effects);
 
     public void On(NodeId from, StateDigest digest) => digests.On(from, digest, replica, Voters, effects);
 

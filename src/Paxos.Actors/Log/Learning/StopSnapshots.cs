@@ -12,7 +12,7 @@ namespace Paxos.Actors.Log;
 /// </remarks>
 internal sealed class StopSnapshots(LogContext log, Replica replica, ILoggingAdapter logger)
 {
-    // The one before the newest has the state from before the last release.
+    // If the newest is deleted for a rollback, the replay begins at the one before.
     private const int Kept = 2;
 
     // The calls and the version of the machine in the newest snapshot of either kind. Other entries do not run the app's code.

@@ -97,8 +97,8 @@ internal interface IStateMachine
     /// <summary>Returns a view that later commands do not change. This must be fast, because the log waits.</summary>
     ISnapshotView Freeze();
 
-    /// <summary>True if <see cref="Restore"/> must refuse a state that lacks a constructor's parameter. The replica sets it.</summary>
-    bool NeedsParameters { set { } }
+    /// <summary>The rules of the snapshot. The replica sets them before <see cref="Freeze"/> and <see cref="Restore"/>.</summary>
+    EntryRules SnapshotRules { set { } }
 
     /// <summary>Replaces the state by one that a view has written. After an exception, the state machine is not used any more.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a snapshot of this state machine.</exception>

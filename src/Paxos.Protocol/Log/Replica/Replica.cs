@@ -218,7 +218,13 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         keys.Freeze(),
         keys.Hashes.Freeze(),
         apps.Freeze(),
-        machine.Freeze());
+        FreezeMachine());
+
+    private ISnapshotView FreezeMachine()
+    {
+        machine.SnapshotRules = rules;
+        return machine.Freeze();
+    }
 
     /// <summary>Replaces the state. After an exception, the replica must not be used any more.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a snapshot of a replica.</exception>
@@ -239,7 +245,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         configurations.Clear();
         configurations.AddRange(state.Configurations);
         digest.Restore(AppliedSlot, state.Digest, state.Marks);
-        machine.NeedsParameters = rules.SnapshotsNeedParameters;
+        machine.SnapshotRules = rules;
         machine.Restore(snapshot);
         machine.OnRestored(Index);
         RestoreChangedHash = state.StateHash is { } frozen && hashes.Compute() is { } restored && restored != frozen;

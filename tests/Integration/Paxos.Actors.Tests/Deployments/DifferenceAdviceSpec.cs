@@ -145,10 +145,7 @@ public sealed class DifferenceAdviceSpec
             cluster.LogOf("a"), entry => entry is Warning && $"{entry.Message}".Contains("another hash", StringComparison.Ordinal));
         Assert.False(Says("a", "b ("));
 
-        // The fixed release computes another state than c has served.
-        await cluster.DeployAsync("c", hashed.Setup);
-        await cluster.StoppedAsync("c");
-        await cluster["c"].AcceptResultsAsync(Shop.Name);
+        await cluster.RollAsync(hashed, nodes: "c");
         await cluster.FillAsync("a");
         await cluster.UntilAsync(() => cluster.Names.All(node => cluster[node].Status.Notices.Count == 0), "they agree again");
 

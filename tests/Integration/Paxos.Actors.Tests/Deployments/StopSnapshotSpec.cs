@@ -90,6 +90,23 @@ public sealed class StopSnapshotSpec
         Assert.Equal("tea, cake", await cluster.ItemsAsync("c"));
     });
 
+    [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task A_recovery_goes_on_from_the_snapshot_of_the_stop(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        await using var old = await SimulatedCluster.StartAsync(nodes: 1, protocol, Earlier.Setup);
+        await old.ShopAt("a").ApplyAsync("tea");
+        await old.RollAsync(Earlier with { Stamp = "!" });
+        await old.ShopAt("a").ApplyAsync("cake");
+        await old.CrashAsync("a");
+        await using var next = Simulated.Create(protocol, nodes: 1, (Earlier with { Stamp = "!" }).Setup);
+
+        await next.RecoverAsync(old.DirectoryOf("a"), "a");
+
+        next.Start("a");
+        Assert.Equal("tea, cake!", await next.ItemsAsync("a"));
+    });
+
     [Fact]
     public Task A_damaged_snapshot_of_a_stop_costs_only_a_replay() => VirtualTime.RunAsync(async () =>
     {

@@ -139,7 +139,8 @@ public sealed class StoredClusterTests : IDisposable
         await cluster.StopAsync("a");
         Folders.Copy(cluster.DirectoryOf("a"), scratch["copy"]);
         var snapshots = Path.Combine(scratch["copy"], "snapshots");
-        Array.ForEach(Directory.GetFiles(snapshots, $"{SampleKeptState.Group}-*.snapshot"), File.Delete);
+        foreach (var suffix in (string[])[".snapshot", ".snapshot.stop"])
+            Array.ForEach(Directory.GetFiles(snapshots, $"{SampleKeptState.Group}-*{suffix}"), File.Delete);
         File.Move(Path.Combine(snapshots, Path.GetFileName(kept)), Path.Combine(snapshots, Path.GetFileNameWithoutExtension(kept)));
 
         await using var check = SimulatedCluster.Create(nodes: 1, "paxos.cluster = check", SampleKeptState.Setup);
