@@ -109,7 +109,7 @@ public sealed class UnionTests
     [Fact]
     public void Each_kind_of_this_runtime_is_known_and_another_one_is_refused_by_name()
     {
-        var info = JsonSerializerOptions.Default.GetTypeInfo(typeof(Card));
+        var info = JsonSerializerOptions.Default.GetTypeInfo<Card>();
 
         Assert.Distinct(Enum.GetValues<JsonTypeInfoKind>().Select(kind => TypeModel.KindOf(info, kind)));
         var refusal = Assert.Throws<NotSupportedException>(() => TypeModel.KindOf(info, (JsonTypeInfoKind)99));

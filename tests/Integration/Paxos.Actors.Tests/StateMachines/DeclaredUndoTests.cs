@@ -136,9 +136,11 @@ public sealed class DeclaredUndoTests
 
     private sealed record Circle(int Radius) : IFixedShape, IService;
 
+#pragma warning disable CA1852 // Users leave their records unsealed.
     private record Box<T>(T Item);
 
     private record Chain(string Name, Chain? Next);
+#pragma warning restore CA1852
 
     private union Either<TLeft, TRight>(TLeft, TRight);
 
