@@ -89,6 +89,12 @@ internal sealed class LeaseKeeper
             answer = LeaseAnswer.Decode(await asking.ConfigureAwait(false));
             outcome = answer.Ticket == 0 ? "refused" : answer.Token == 0 ? "queued" : "acquired";
         }
+        // Only the end of the actor system stops the retries with this. The caller holds nothing, whenever the end has come.
+        catch (OutcomeUnknownException)
+        {
+            throw new NotAppliedException(
+                NotAppliedReason.NotMember, "The actor system has ended before the answer. If the request was applied, it expires.");
+        }
         // Even if a retry was refused, an earlier attempt that got no answer may have acquired the lease.
         // A request that was never sent is not withdrawn, because the withdrawal would take the lease.
         catch (Exception e) when (sentMs is not null && (e is OperationCanceledException || isInDoubt))
