@@ -114,7 +114,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         if (!isWhole || log.Board.State.Fault is not null || replay.IsPending)
             return;
         node.Board.LastCopy?.Keep(log.Group.Group, replica);
-        if (node.Board is { State: NodeState.Running, StopDeadlineMs: { } deadlineMs })
+        if (replay.MaySave && node.Board is { State: NodeState.Running, StopDeadlineMs: { } deadlineMs })
         {
             replay.Save();
             snapshots.OnOrderlyStop(TimeSpan.FromMilliseconds(Math.Max(0, deadlineMs - node.Platform.NowMs)));
@@ -337,7 +337,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 break;
             case Diverged m:
                 checks.OnDiverged();
-                replay.OnDiverged();
                 Context.Parent.Tell(new ReplicaStopped(StopAdvice.Of(m, log)));
                 break;
             case Disagreement m:

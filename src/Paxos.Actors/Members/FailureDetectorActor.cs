@@ -70,6 +70,9 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
             return;
         }
         detector.LacksDecisions = node.Board.Decisions.Lacks(membership.Current, node.Self.Id) || WouldStopDecisions;
+        // The other nodes may wait for the end of a check.
+        if (detector.Withheld.Count > 0)
+            NoteWithheld();
         var changed = message switch
         {
             HeartbeatRound => OnRound(),

@@ -14,6 +14,7 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     private volatile RulesInForce inForce = new(0, 0);
     private volatile ImmutableDictionary<NodeId, ulong> learned = ImmutableDictionary<NodeId, ulong>.Empty;
     private volatile bool hasEntries;
+    private volatile bool wasAgreed;
     private ulong snapshotSlot;
     private ulong uncheckedUntil;
     private long stateBytes;
@@ -65,6 +66,10 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     /// <remarks>It is set when the group opens. The learner itself withholds the replica, so a stale value serves nothing.</remarks>
     public ulong UncheckedUntil => Volatile.Read(ref uncheckedUntil);
 
+    /// <summary>True once a majority has had the digest of a replica of this process. The learner's ReplicaChecks writes it.</summary>
+    /// <remarks>It never becomes false again. A stale false refuses calls a moment longer.</remarks>
+    public bool WasAgreed => wasAgreed;
+
     /// <summary>Null until the learner starts. Only the learner's thread uses it, so it is never stale.</summary>
     public LogTimeEstimate? Time { get; private set; }
 
@@ -91,6 +96,8 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     public void PublishSnapshot(ulong slot) => Volatile.Write(ref snapshotSlot, slot);
 
     public void PublishUncheckedUntil(ulong slot) => Volatile.Write(ref uncheckedUntil, slot);
+
+    public void PublishAgreed() => wasAgreed = true;
 
     public void PublishTime(LogTimeEstimate time) => Time = time;
 

@@ -129,7 +129,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
             return new NotAppliedException(reason, message);
         return log.State.RefusalOf(isWrite) switch
         {
-            null => null,
+            null => WhyInDoubt(log) is { } doubt ? new NotAppliedException(NotAppliedReason.NoQuorum, doubt) : null,
             (Obstacle.Diverged, var why) => new NotAppliedException(NotAppliedReason.NotMember, why),
             (Obstacle.Closed, var why) => new NotAppliedException(NotAppliedReason.Forming, why),
             var (_, why) => new NotAppliedException(NotAppliedReason.NoQuorum, why),
@@ -158,7 +158,16 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
         : null;
 
     /// <summary>Returns why this node cannot do its part in the group, or null.</summary>
-    public string? WhyNotReady(LogBoard log) => log.State.Fault ?? Storage.Trouble ?? log.WhyNotReady(Self) ?? WhyRulesAreOld(log);
+    public string? WhyNotReady(LogBoard log) =>
+        log.State.Fault ?? Storage.Trouble ?? log.WhyNotReady(Self) ?? WhyRulesAreOld(log) ?? WhyInDoubt(log);
+
+    /// <summary>Returns why a replica that has passed its own check must not serve, or null.</summary>
+    /// <remarks>Its record may be missing or old. With the votes of withheld nodes, it would serve the results that they refuse.</remarks>
+    public string? WhyInDoubt(LogBoard log) =>
+        log is { WasAgreed: false, State: { InForce.Configuration: var voters, Group: var group } } && Hearing.Doubts(group, Self, voters)
+            ? $"This node serves group {group} when a majority has checked its replay, because the others may know of results that this "
+                + "node has no record of. If this lasts, follow the status of the other nodes."
+            : null;
 
     /// <summary>Returns what to do if another node leads the log under rules that this node does not run, or null.</summary>
     public string? WhyRulesAreOld(LogBoard log) =>

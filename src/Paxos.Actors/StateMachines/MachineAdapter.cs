@@ -51,7 +51,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
 
     public Value Settings { get => Machine.ReplicatedSettings; set => Machine.ReplicatedSettings = value; }
 
-    public EntryRules SnapshotRules { set => Machine.SnapshotRules = value; }
+    public SnapshotRules SnapshotRules { set => Machine.SnapshotRules = value; }
 
     public int NewestVersion { get; init; }
 

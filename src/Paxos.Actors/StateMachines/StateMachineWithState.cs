@@ -66,7 +66,7 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
     /// <summary>Encodes <see cref="State"/>. If JSON would change it, the snapshot fails, and the log keeps its entries.</summary>
     public override Action<Stream> Freeze()
     {
-        var (frozen, isLossless) = (State, SnapshotRules.SnapshotsAreLossless);
+        var (frozen, isLossless) = (State, SnapshotRules.IsLossless);
         if (IsImmutable)
             return snapshot => snapshot.Write(Encode(frozen, isLossless).Span);
         // A codec may return memory that belongs to the state.
@@ -84,7 +84,7 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
         snapshot.CopyTo(buffer);
         var bytes = buffer.GetBuffer().AsMemory(0, (int)buffer.Length);
         State = codec is JsonCodec<TState> json
-            ? StateJson<TState>.Of(json).Decode(bytes, SnapshotRules.SnapshotsNeedParameters)
+            ? StateJson<TState>.Of(json).Decode(bytes, SnapshotRules.NeedsParameters)
             : codec.Decode(bytes);
     }
 

@@ -70,6 +70,23 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
     /// <summary>Returns true if the group is among the node's <see cref="Pong.Withheld"/> ones.</summary>
     public bool Withholds(NodeId node, GroupId group) => Heard.TryGetValue(node, out var pong) && pong.Withheld.AsSpan().Contains(group);
 
+    /// <summary>Returns true if a node withholds the group, and the voters that are known not to do so are no majority.</summary>
+    public bool Doubts(GroupId group, NodeId self, Configuration configuration)
+    {
+        var isWithheld = false;
+        foreach (var (_, pong) in Heard)
+            isWithheld |= pong.Withheld.AsSpan().Contains(group);
+        if (!isWithheld)
+            return false;
+        var others = new Quorum(configuration);
+        foreach (var voter in configuration.Voters.AsSpan())
+        {
+            if (voter.Id == self || (Hears(voter.Id) && !Withholds(voter.Id, group)))
+                others.Add(voter.Id);
+        }
+        return !others.IsMajority;
+    }
+
     /// <summary>Returns true if a node has finished its copy of the decisions since the earlier view.</summary>
     public bool HasCopyEnded(Connectivity before) => Heard.Keys.Any(node => before.LacksDecisions(node) && !LacksDecisions(node));
 

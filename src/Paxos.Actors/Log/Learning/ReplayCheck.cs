@@ -16,9 +16,14 @@ internal sealed class ReplayCheck(
 
     private ulong recordedSlot;
     private bool isPausing;
-    private bool hasEnded;
+
+    // See StatusBoard.WhyInDoubt. The doubt outlasts the nodes that have caused it, because they may stop before this one.
+    private bool isInDoubt;
 
     public bool IsPending => replay.IsPending;
+
+    /// <summary>False while a record or a snapshot of the replica could keep an earlier release from restoring the results.</summary>
+    public bool MaySave => !IsPending && !isInDoubt;
 
     /// <summary>Call this when the replica has restored its own snapshot, before its first entry.</summary>
     public void Begin()
@@ -39,6 +44,9 @@ internal sealed class ReplayCheck(
             return;
         if (record.Open is not null)
             record.OnPassed();
+        var board = log.Group.Node.Board;
+        isInDoubt = board.WhyInDoubt(log.Board) is not null
+            || (isInDoubt && !log.Group.Configuration.IsQuorumHeard(board.Self, board.Hearing.Hears));
         if (isPausing || !Save())
             return;
         isPausing = true;
@@ -50,7 +58,7 @@ internal sealed class ReplayCheck(
     /// <summary>Brings the record up to date. Returns false if there was nothing to write.</summary>
     public bool Save()
     {
-        if (log.Record is not { } record || IsPending || hasEnded || replica.AppliedSlot == recordedSlot)
+        if (log.Record is not { } record || !MaySave || replica.AppliedSlot == recordedSlot)
             return false;
         // After a failure, the record is only older. The next step tries again.
         if (record.TryWrite(ReplicaPrint.Of(replica)))
@@ -66,13 +74,6 @@ internal sealed class ReplayCheck(
             Begin();
         else
             Discard();
-    }
-
-    /// <summary>Others have outvoted the replica, whose state is saved. The record would refuse the replay of a fixed release.</summary>
-    public void OnDiverged()
-    {
-        Discard();
-        hasEnded = true;
     }
 
     public void OnAccepted()

@@ -20,6 +20,8 @@ internal sealed class ReplicaChecks(
     public void OnStep()
     {
         digests.OnApplied(replica, Voters, effects);
+        if (digests.AgreedSlot > 0)
+            log.Board.PublishAgreed();
         differing.OnStep(digests.AgreedSlot, digests.ConfirmedSlot);
         if (digests.BeginWait(replica, Voters) is { } pause)
             timers.StartSingleTimer(CompareDigests.Instance, CompareDigests.Instance, log.Group.Node.Draw(pause / 2, pause));

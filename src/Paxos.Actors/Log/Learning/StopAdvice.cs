@@ -34,6 +34,7 @@ internal static class StopAdvice
             + "If this node is right, or no majority agrees, stop all nodes, choose the right one to keep its snapshots, move those of the "
             + "others, and start all. "
             + $"If a node then withholds the replay of the fixed release, run 'paxos accept-results {log.Group.Group}'. "
+            + "If this release cannot replay the log to the right state, copy the newest snapshot of a node that has that state. "
             + "If it differs even then, the nodes have applied different entries, because a disk has lost acknowledged writes. "
             + "Then keep a copy of this node's data directory, which may hold those writes, and replace the node while a majority serves.";
     }

@@ -97,8 +97,8 @@ internal interface IStateMachine
     /// <summary>Returns a view that later commands do not change. This must be fast, because the log waits.</summary>
     ISnapshotView Freeze();
 
-    /// <summary>The rules of the snapshot. The replica sets them before <see cref="Freeze"/> and <see cref="Restore"/>.</summary>
-    EntryRules SnapshotRules { set { } }
+    /// <summary>The replica sets them before <see cref="Freeze"/> and <see cref="Restore"/>.</summary>
+    SnapshotRules SnapshotRules { set { } }
 
     /// <summary>Replaces the state by one that a view has written. After an exception, the state machine is not used any more.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a snapshot of this state machine.</exception>
@@ -128,4 +128,11 @@ internal interface INotificationSet
 
     /// <summary>Returns the notifications of a topic or a prefix, lazily, and in the same order on all replicas.</summary>
     IEnumerable<(string Topic, Value Notification)> About(string topicOrPrefix = "", bool isPrefix = true);
+}
+
+/// <param name="NeedsParameters">See <see cref="EntryRules.SnapshotsNeedParameters"/>.</param>
+/// <param name="IsLossless">See <see cref="EntryRules.SnapshotsAreLossless"/>.</param>
+internal readonly record struct SnapshotRules(bool NeedsParameters, bool IsLossless)
+{
+    public static SnapshotRules Of(EntryRules rules) => new(rules.SnapshotsNeedParameters, rules.SnapshotsAreLossless);
 }

@@ -222,7 +222,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
 
     private ISnapshotView FreezeMachine()
     {
-        machine.SnapshotRules = rules;
+        machine.SnapshotRules = SnapshotRules.Of(rules);
         return machine.Freeze();
     }
 
@@ -245,7 +245,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         configurations.Clear();
         configurations.AddRange(state.Configurations);
         digest.Restore(AppliedSlot, state.Digest, state.Marks);
-        machine.SnapshotRules = rules;
+        machine.SnapshotRules = SnapshotRules.Of(rules);
         machine.Restore(snapshot);
         machine.OnRestored(Index);
         RestoreChangedHash = state.StateHash is { } frozen && hashes.Compute() is { } restored && restored != frozen;

@@ -22,7 +22,7 @@ public sealed class DifferenceAdviceSpec
 
         foreach (var node in cluster.Names)
             await cluster.DeployAsync(node, Fixed.Setup);
-        await cluster.ReadyAsync();
+        await AcceptAsync(cluster, "a");
         Assert.Matches("^tea, (-, )+ticket$", await cluster.ItemsAsync("b"));
     });
 
@@ -46,7 +46,7 @@ public sealed class DifferenceAdviceSpec
         foreach (var name in files.Where(each => each.Node == "b").Select(each => Path.GetFileName(each.File)))
             File.Move(moved["b" + name], Path.Combine(cluster.DirectoryOf("b"), "snapshots", name));
         cluster.Start("b");
-        await cluster.ReadyAsync();
+        await AcceptAsync(cluster, "b");
         Assert.Matches("^tea, (-, )+ticket$", await cluster.ItemsAsync("a"));
         Assert.DoesNotContain(cluster.Names, HasNoSnapshot);
 
@@ -167,6 +167,15 @@ public sealed class DifferenceAdviceSpec
         Assert.All(cluster.Names, node => Assert.True(cluster[node].Status is { IsReady: true, Notices: [] }));
         Assert.Single(cluster.Lines("b", "StateHash has thrown an exception"));
     });
+
+    // The node has served a wrong result, so it withholds the replay of the fixed release.
+    private static async Task AcceptAsync(SimulatedCluster cluster, string node)
+    {
+        Assert.Contains("'paxos accept-results shop'", await cluster.StoppedAsync(node), StringComparison.Ordinal);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        await cluster[node].AcceptResultsAsync(Shop.Name);
+        await cluster.ReadyAsync();
+    }
 
     private static ulong Length(ImmutableList<string> items) => (ulong)items.Sum(item => item.Length);
 

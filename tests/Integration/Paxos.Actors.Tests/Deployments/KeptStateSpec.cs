@@ -101,6 +101,8 @@ public sealed class KeptStateSpec
             await Eventually.SucceedsAsync(() => cluster.ShopAt("b").ApplyAsync("-"));
 
         await cluster.DeployAsync("a", Faulty.Setup);
+        Assert.Contains("The node withholds its replica", await cluster.StoppedAsync("a"));
+        await cluster["a"].AcceptResultsAsync(Shop.Name);
         await cluster.UntilAsync(() => Files(cluster, "a", ".aside") is [_], "a keeps its state");
 
         Assert.DoesNotContain("refund", await cluster.ItemsAsync("a"));

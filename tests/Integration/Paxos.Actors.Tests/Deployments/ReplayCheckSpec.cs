@@ -110,6 +110,58 @@ public sealed class ReplayCheckSpec
         Assert.True(cluster.ShopStatus("a").IsStopped);
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_node_that_was_down_does_not_serve_the_results_that_the_others_withhold(bool rollsBack) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 3, setup: Earlier.Setup);
+        cluster.ComparesReplicas = false;
+        await cluster.CrashAsync("a");
+        await cluster.LeaderAsync(except: "a", Shop.Name);
+        foreach (var item in Acknowledged.Split(", "))
+            await Eventually.SucceedsAsync(() => cluster.ShopAt("b").ApplyAsync(item, idempotencyKey: item));
+
+        await cluster.CrashIntoAsync(Limited, "b", "c");
+        await cluster.DeployAsync("a", Limited.Setup);
+        await cluster.StoppedAsync("b");
+
+        Assert.Empty(await ServedWithinAsync(cluster, "a", TimeSpan.FromSeconds(5)));
+        Assert.True(cluster.ShopStatus("a") is { Applied: > 3, IsStopped: false });
+        Assert.Contains("when a majority has checked its replay", cluster["a"].Status.Missing, StringComparison.Ordinal);
+        if (rollsBack)
+        {
+            await Task.WhenAll(cluster.Names.Select(cluster.StopAsync));
+            foreach (var node in cluster.Names)
+                await cluster.DeployAsync(node, Earlier.Setup);
+        }
+        else
+        {
+            await cluster["a"].AcceptResultsAsync(Shop.Name);
+        }
+        await AllHaveAsync(cluster, rollsBack ? Acknowledged : "tea, cake");
+    });
+
+    [Fact]
+    public Task A_node_that_a_rollout_has_outvoted_serves_no_other_results_and_takes_a_copied_snapshot() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartAsync();
+        await cluster.RollAsync(Limited, nodes: ["a", "b"]);
+        await Assert.ThrowsAsync<CommandFailedException>(() => cluster.ShopAt("a").ApplyAsync("piano"));
+        await cluster.StoppedAsync("c");
+
+        await cluster.DeployAsync("c", Limited.Setup);
+        Assert.Empty(await ServedWithinAsync(cluster, "c", TimeSpan.FromSeconds(3)));
+
+        await cluster.RollAsync(Limited, nodes: "a");
+        await cluster.StopAsync("c");
+        var newest = cluster.SnapshotsOfShop("a").OrderBy(file => file.Length).ThenBy(file => file, StringComparer.Ordinal).Last();
+        File.Copy(newest, Path.Combine(cluster.DirectoryOf("c"), "snapshots", Path.GetFileName(newest)));
+        cluster.Start("c");
+        await AllHaveAsync(cluster, Acknowledged);
+        await cluster.UntilAsync(() => cluster.SnapshotsOfShop("c", ".aside") is [_], "c keeps its former state aside");
+    });
+
     [Fact]
     public Task A_hash_reveals_a_replay_that_changes_only_the_state() => VirtualTime.RunAsync(async () =>
     {

@@ -57,8 +57,8 @@ public sealed class WholeSnapshotsTests
         AssertRefused(Texts[0]);
         AssertRefused(new Box<string>(Texts[0]));
 
-        static void AssertRefused<T>(T state) =>
-            Assert.ThrowsAny<ArgumentException>(() => new Holder<T>(state) { SnapshotRules = new(13) }.Freeze()(Stream.Null));
+        static void AssertRefused<T>(T state) => Assert.ThrowsAny<ArgumentException>(
+            () => new Holder<T>(state) { SnapshotRules = SnapshotRules.Of(new(13)) }.Freeze()(Stream.Null));
     }
 
     [Fact]

@@ -78,6 +78,7 @@ internal static class CancelableCalls
         new("IStateMachineClient.QueryAsync", (app, ct) =>
             app.Machine.QueryAsync((OpenSessions machine) => machine.Count, ct: ct)),
         new("PaxosExtension.BackupAsync", (app, ct) => app.Node.BackupAsync(Stream.Null, ct)),
+        new("PaxosExtension.AcceptResultsAsync", (app, ct) => app.Node.AcceptResultsAsync(OpenSessions.Name, ct)) { IsLocal = true },
         // These changes leave the voters as they are.
         new("IMembers.FoundAsync", (app, ct) => app.Node.Members.FoundAsync(ct)) { IsLocal = true },
         new("IMembers.AddAsync", (app, ct) => app.Node.Members.AddAsync("b", ct: ct)),
