@@ -26,7 +26,7 @@ public enum NotAppliedReason
     /// <summary>The command would grow the state beyond <c>paxos.quota-bytes</c>. Reads and deletions go on.</summary>
     QuotaExceeded,
 
-    /// <summary>Other writers changed the register before every attempt of an update.</summary>
+    /// <summary>Other writers changed the register before every attempt of an update or a transaction.</summary>
     Contended,
 }
 
@@ -59,6 +59,12 @@ public sealed class MembershipRefusedException(string message) : PaxosException(
 /// <c>paxos.log.idempotency-keep</c>.
 /// </summary>
 public sealed class KeyConflictException(string message) : PaxosException(message);
+
+/// <summary>
+/// An update or a transaction with this idempotency key was applied before, and is not applied again. The log does not keep the result of
+/// its function. Keys are remembered for <c>paxos.log.idempotency-keep</c>.
+/// </summary>
+public sealed class AlreadyAppliedException(string message) : PaxosException(message);
 
 /// <summary>The command was not applied, because its session had ended.</summary>
 public sealed class SessionExpiredException(string message) : PaxosException(message)

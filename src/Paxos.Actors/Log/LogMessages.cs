@@ -14,6 +14,9 @@ internal sealed record LogCommand(Value Payload, string? Key, Completion Done) :
     /// <inheritdoc cref="CallOptions.Generation"/>
     public ulong Generation { get; init; }
 
+    /// <inheritdoc cref="CallOptions.NeededRules"/>
+    public ulong NeededRules { get; init; }
+
     /// <summary>Null: the command is not a numbered write of an app.</summary>
     public Origin? Origin { get; init; }
 

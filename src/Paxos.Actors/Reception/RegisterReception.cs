@@ -33,6 +33,8 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
         var whole = gathered.NewCommand(call, registers[only ?? 0], encoded, box, user);
         if (command.OnlyReads)
             whole = whole with { Done = new CommandCall(call.Id, box) { Span = whole.Done.Span, OnlyReads = true } };
+        if (command.NeededRules > 0)
+            whole = whole with { NeededRules = command.NeededRules };
         if (isUrgent)
             whole = whole with { IsUrgent = true };
         if (only is { } index)

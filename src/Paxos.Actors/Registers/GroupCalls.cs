@@ -15,6 +15,7 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var (key, isUrgent) = command.Submission(idempotencyKey);
+        options = options with { NeededRules = command.NeededRules };
         return isUrgent ? calls.ApplyUrgentAsync(command.Encode(), ct) : calls.ApplyAsync(command.Encode(), key, ct, options);
     }
 

@@ -66,6 +66,9 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
     {
         var all = Task.WhenAll(parts);
         await ((Task)all).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (command.IsAttempt)
+            return await (parts.FirstOrDefault(KnowsKey) ?? parts.FirstOrDefault(part => !part.IsCompletedSuccessfully) ?? parts[0])
+                .ConfigureAwait(false);
         var results = parts.Where(part => part.IsCompletedSuccessfully).ToLookup(part => RegisterRefusal.In(part.Result) is null, part => part.Result);
         var (applied, refusals) = (results[true].ToList(), results[false].ToList());
         var removes = command is not (RegisterCommand.OpenSession or { IsRenewal: true });
@@ -86,6 +89,8 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
             : command is RegisterCommand.RenewSessions ? RenewalResult.Combine(applied.ConvertAll(RenewalResult.Decode)).Encode()
             : new CountResult(applied.Sum(result => CountResult.Decode(result).Count)).Encode();
     }
+
+    private static bool KnowsKey(Task<Value> part) => part.Exception?.InnerException is KeyConflictException;
 
     private async Task<RegisterAnswer> MergeAsync(RegisterQuery.Range range, Consistency consistency, CancellationToken ct)
     {

@@ -26,7 +26,7 @@ internal sealed class QueuedUpdate<T>(
         while (true)
         {
             var followsAbandonedWrite = pace.HasAbandonedWrite;
-            if (await TryWriteAsync(old).ConfigureAwait(false) is { } written)
+            if (await TryWriteOrAskAsync(old).ConfigureAwait(false) is { } written)
                 return written;
             // The winner may be an earlier update of this process, and those must not use up the attempts of later ones.
             if (followsAbandonedWrite)
@@ -55,6 +55,23 @@ internal sealed class QueuedUpdate<T>(
         }
     }
 
+    // The function may fail because an earlier call with the same idempotency key has changed the value.
+    private async Task<Versioned<T>?> TryWriteOrAskAsync(RegisterItem? old)
+    {
+        hasSent = false;
+        try
+        {
+            return await TryWriteAsync(old).ConfigureAwait(false);
+        }
+        catch (Exception e) when (options.IdempotencyKey is not null && (!hasSent || Attempts.IsRefusedBeforeLog(e)))
+        {
+            RegisterCheck[] unchanged = [RegisterCheck.Version(register.Key, old?.Version ?? 0)];
+            if (await Attempts.HoldAsync(register.Store, unchanged, options.IdempotencyKey, ct).ConfigureAwait(false))
+                throw;
+            return null;
+        }
+    }
+
     private async Task<Versioned<T>?> TryWriteAsync(RegisterItem? old)
     {
         var value = update(old is null ? default : register.DecodeForUpdate(old));
@@ -78,13 +95,24 @@ internal sealed class QueuedUpdate<T>(
     {
         try
         {
-            return await register.Store.PutAsync(register.Key, bytes, options.Replacing(expected), ct).ConfigureAwait(false);
+            return options.IdempotencyKey is null
+                ? await register.Store.PutAsync(register.Key, bytes, options.Replacing(expected), ct).ConfigureAwait(false)
+                : await AttemptAsync(bytes, expected).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or OutcomeUnknownException)
         {
             pace.OnAbandoned(expected);
             throw;
         }
+    }
+
+    // A lost attempt does not tell the key's version. The next read does.
+    private async Task<Written> AttemptAsync(byte[] bytes, ulong expected)
+    {
+        var put = new RegisterStep(options.ToStep(register.Key, bytes, keepsLifetime: expected != 0));
+        RegisterCheck[] unchanged = [RegisterCheck.Version(register.Key, expected)];
+        var result = await Attempts.SendAsync(register.Store, unchanged, [put], options.IdempotencyKey, ct).ConfigureAwait(false);
+        return result.Succeeded ? new Written(Happened: true, Created: expected == 0, result.Revision) : default;
     }
 
     // An attempt is futile while another process writes without a break. So a loser reads until the version stays the same.

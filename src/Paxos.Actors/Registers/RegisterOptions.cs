@@ -15,7 +15,10 @@ public readonly record struct RegisterOptions
     /// <summary>At least 1 ms. The key is deleted after this time, not sooner. Only for a put.</summary>
     public TimeSpan? Ttl { get; init; }
 
-    /// <summary>1 to 128 bytes as UTF-8. A repeated call with the same key returns the first result, and is not applied again.</summary>
+    /// <summary>
+    /// 1 to 128 bytes as UTF-8. A repeated call with the same key is not applied again. A put or a delete returns the first result. An
+    /// update or a transaction with a function throws <see cref="AlreadyAppliedException"/>.
+    /// </summary>
     public string? IdempotencyKey { get; init; }
 
     /// <summary>
@@ -51,6 +54,10 @@ public readonly record struct RegisterOptions
             Fence = NotZero(FencingToken, "fencing token"),
         };
     }
+
+    /// <summary>Returns a put for a transaction, whose comparisons take the place of the condition.</summary>
+    internal RegisterCommand.Put ToStep(string key, ReadOnlyMemory<byte> value, bool keepsLifetime) =>
+        ToPut(key, value) with { KeepsLifetime = keepsLifetime };
 
     internal RegisterCommand ToDelete(string key) => Ttl is null && Session is null
         ? new RegisterCommand.Delete(key, Condition.Version) { Versions = Condition.Versions, Fence = NotZero(FencingToken, "fencing token") }

@@ -20,8 +20,14 @@ public sealed record RegisterTransaction
 
     public IReadOnlyList<RegisterStep> Else { get; init; } = [];
 
-    internal RegisterCommand.Transaction ToCommand() => new(
-        new([.. If.Select(check => check.Comparison)]), new([.. Then.Select(step => step.Command)]), new([.. Else.Select(step => step.Command)]));
+    /// <inheritdoc cref="RegisterCommand.Transaction.Attempt"/>
+    internal UInt128? Attempt { get; init; }
+
+    internal RegisterCommand.Transaction ToCommand() => Attempt is not null && (Else.Count > 0 || Then.Any(step => !step.IsWrite))
+        ? throw new ArgumentException("A store must not add reads or a second branch to the transaction of a function or an update.")
+        : new(Checks, new([.. Then.Select(step => step.Command)]), new([.. Else.Select(step => step.Command)])) { Attempt = Attempt };
+
+    private EquatableArray<KeyComparison> Checks => new([.. If.Select(check => check.Comparison)]);
 }
 
 /// <summary>How the register must relate to the operand of a <see cref="RegisterCheck"/>.</summary>
@@ -58,7 +64,7 @@ public sealed class RegisterCheck
 /// <summary>A read, a put or a delete in a <see cref="RegisterTransaction"/>. <see cref="RegisterOptions"/> describes the optional arguments.</summary>
 public sealed class RegisterStep
 {
-    private RegisterStep(RegisterCommand command) => Command = command;
+    internal RegisterStep(RegisterCommand command) => Command = command;
 
     public string Key => Command.Key;
 

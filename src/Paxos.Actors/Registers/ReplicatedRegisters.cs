@@ -68,7 +68,10 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         RegisterTransaction transaction, string? idempotencyKey = null, CancellationToken ct = default)
     {
         var command = transaction.ToCommand();
-        var (succeeded, revision, found) = TransactionResult.Decode(await ApplyAsync(command, idempotencyKey, ct).ConfigureAwait(false));
+        var sending = command.IsAttempt && idempotencyKey is not null
+            ? Attempts.SettleAsync(options => With(options).SendAsync(command, idempotencyKey, ct), CallOptions, Context, ct)
+            : SendAsync(command, idempotencyKey, ct);
+        var (succeeded, revision, found) = TransactionResult.Decode(Unrefused(await sending.ConfigureAwait(false)));
         var steps = succeeded ? command.Then : command.Else;
         return new(succeeded, revision, [.. steps.Zip(found, (step, before) => new RegisterStepResult(step.Key, before.Version, before.Value?.Bytes))]);
     }

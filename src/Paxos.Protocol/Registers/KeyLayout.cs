@@ -32,7 +32,8 @@ internal readonly record struct KeyLayout(int Groups, int Segments = 0)
     /// <exception cref="ArgumentException">The keys of a transaction are in different groups.</exception>
     public int? GroupOf(RegisterCommand command)
     {
-        if (Groups == 1 || command is RegisterCommand.OfManyKeys)
+        // Any group may know the idempotency key of an empty attempt.
+        if (Groups == 1 || command is RegisterCommand.OfManyKeys or { IsAttempt: true, Key: "" })
             return GroupOfPrefix(command.Key);
         var group = GroupOf(command.Key);
         foreach (var key in (command as RegisterCommand.Transaction)?.Keys ?? [])

@@ -17,7 +17,7 @@ internal closed record RegisterCommand(string Key, ulong? Condition)
     {
         /// <summary>
         /// The key keeps its deadline unless the put has a time to live, and its session unless the put has one. A transaction
-        /// must not contain such a put.
+        /// may contain such a put only if it has an <see cref="Transaction.Attempt"/>.
         /// </summary>
         public bool KeepsLifetime { get; init; }
     }
@@ -42,6 +42,12 @@ internal closed record RegisterCommand(string Key, ulong? Condition)
 
         /// <summary>Each comparison and step counts this much more, so that the encoded transaction fits into the smallest frame.</summary>
         public const int ItemBytes = 40;
+
+        /// <summary>
+        /// Not null: this is an attempt (<see cref="AttemptKind"/>), which has only writes as steps, and no second branch. The number is
+        /// random, so that only the copies of one attempt have equal bytes.
+        /// </summary>
+        public UInt128? Attempt { get; init; }
 
         public IEnumerable<RegisterCommand> Steps => Then.Concat(Else);
 
@@ -82,7 +88,15 @@ internal closed record RegisterCommand(string Key, ulong? Condition)
     /// <summary>The command may use only sessions that this user has opened. Empty: it may use all.</summary>
     public string User { get; init; } = "";
 
-    /// <summary>Such a command drops its idempotency key, because its result would push the keys of writes out of the log's memory.</summary>
+    public bool IsAttempt => this is Transaction { Attempt: not null };
+
+    /// <summary>The <see cref="LogRules"/> that must be in force before a member proposes this command. 0: any.</summary>
+    public ulong NeededRules => IsAttempt ? LogRules.Attempts : 0;
+
+    /// <summary>
+    /// Such a command drops its idempotency key, because its result would push the keys of writes out of the log's memory. An attempt keeps
+    /// the key, because the log only looks it up.
+    /// </summary>
     public bool OnlyReads => this is Transaction transaction && transaction.Steps.All(step => step is Get);
 
     public bool IsRenewal => this is RenewSession or RenewSessions;
@@ -92,7 +106,7 @@ internal closed record RegisterCommand(string Key, ulong? Condition)
 
     /// <summary>Returns the idempotency key with which a member submits this command. A command with a key is never urgent.</summary>
     internal (string? Key, bool IsUrgent) Submission(string? idempotencyKey) =>
-        (OnlyReads ? null : idempotencyKey, IsUrgent && idempotencyKey is null);
+        (OnlyReads && !IsAttempt ? null : idempotencyKey, IsUrgent && idempotencyKey is null);
 
     public bool HasExtras => Session != 0 || Fence != 0 || User.Length > 0;
 
@@ -123,7 +137,8 @@ internal closed record RegisterCommand(string Key, ulong? Condition)
     private static string? ProblemOf(Transaction transaction)
     {
         var lookups = transaction.If.Count + Math.Max(transaction.Then.Count, transaction.Else.Count);
-        if (lookups == 0)
+        // An empty attempt asks about its idempotency key.
+        if (lookups == 0 && !transaction.IsAttempt)
             return "The transaction is empty: give at least one comparison or step.";
         if (lookups > Transaction.MaxLookups)
             return $"The comparisons and the longer branch of the transaction have {lookups} items: the limit is {Transaction.MaxLookups}.";

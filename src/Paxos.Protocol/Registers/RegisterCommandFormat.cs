@@ -6,6 +6,9 @@ namespace Paxos.Protocol.Registers;
 /// <summary>The form of a <see cref="RegisterCommand"/> in the log: optional extras, an optional set of versions, and the command.</summary>
 internal static class RegisterCommandFormat
 {
+    /// <summary>The message for a command of a later release. It must never change, because clients recognize it.</summary>
+    public const string NoSuchCommand = "no such command";
+
     // Everything in an encoded put except the key and the value.
     private const int OverheadBytes = 8 + CanonicalWriter.MaxNumberBytes;
 
@@ -24,6 +27,7 @@ internal static class RegisterCommandFormat
         CloseSession = 11,
         KeepingPut = 12,
         RenewSessions = 13,
+        Attempt = 14,
     }
 
     public static Value Encode(RegisterCommand command)
@@ -35,6 +39,25 @@ internal static class RegisterCommandFormat
 
     public static RegisterCommand Decode(Value command) =>
         RegisterFormat.Decode(command, static (Value whole, ref CanonicalReader reader) => Read(whole, ref reader, isStep: false));
+
+    /// <summary>Reads only the first bytes, so the rest of the command may be invalid.</summary>
+    public static AttemptKind AttemptIn(Value command)
+    {
+        try
+        {
+            var reader = new CanonicalReader(command.Bytes.Span);
+            var tag = (Tag)reader.Number();
+            if (tag == Tag.Extras)
+                (_, _, _, tag) = ReadExtras(ref reader);
+            return tag != Tag.Attempt ? AttemptKind.None
+                : command.Bytes.Span[^reader.Remaining..] is [0, ..] ? AttemptKind.Checks
+                : AttemptKind.Writes;
+        }
+        catch (FormatException)
+        {
+            return AttemptKind.None;
+        }
+    }
 
     private static int EstimatedBytes(RegisterCommand command) => OverheadBytes + command.Key.Length + command switch
     {
@@ -71,6 +94,12 @@ internal static class RegisterCommandFormat
             case RegisterCommand.Delete:
                 RegisterFormat.Write(writer, command.Condition);
                 break;
+            // The steps come first, so that AttemptIn finds their number.
+            case RegisterCommand.Transaction { Attempt: { } number } attempt:
+                WriteList(writer, attempt.Then, Write);
+                WriteList(writer, attempt.If, Write);
+                writer.Incarnation(new Incarnation(number));
+                break;
             case RegisterCommand.Transaction transaction:
                 WriteList(writer, transaction.If, Write);
                 WriteList(writer, transaction.Then, Write);
@@ -90,7 +119,7 @@ internal static class RegisterCommandFormat
         RegisterCommand.Put put => put.KeepsLifetime ? Tag.KeepingPut : Tag.Put,
         RegisterCommand.Delete => Tag.Delete,
         RegisterCommand.Get => Tag.Get,
-        RegisterCommand.Transaction => Tag.Transaction,
+        RegisterCommand.Transaction => command.IsAttempt ? Tag.Attempt : Tag.Transaction,
         RegisterCommand.DeletePrefix => Tag.DeletePrefix,
         RegisterCommand.ForgetFences => Tag.ForgetFences,
         RegisterCommand.OpenSession => Tag.OpenSession,
@@ -115,18 +144,18 @@ internal static class RegisterCommandFormat
             write(writer, item);
     }
 
-    private static RegisterCommand Read(Value whole, ref CanonicalReader reader, bool isStep)
+    private static RegisterCommand Read(Value whole, ref CanonicalReader reader, bool isStep, bool isOfAttempt = false)
     {
         var (session, fence, user, versions) = (0UL, 0UL, "", (VersionSet?)null);
         var first = (Tag)reader.Number();
         var tag = first;
         if (tag == Tag.Extras)
-            (session, fence, user, tag) = (reader.Number(), reader.Number(), RegisterFormat.Text(ref reader), (Tag)reader.Number());
+            (session, fence, user, tag) = ReadExtras(ref reader);
         if (tag == Tag.Versions)
             (versions, tag) = (VersionSet.Read(ref reader), (Tag)reader.Number());
         RegisterCommand command = tag switch
         {
-            Tag.KeepingPut when isStep => throw new FormatException("no such step"),
+            Tag.KeepingPut when isStep && !isOfAttempt => throw new FormatException("no such step"),
             Tag.Put or Tag.KeepingPut => new RegisterCommand.Put(
                 RegisterFormat.Text(ref reader),
                 Condition: RegisterFormat.Number(ref reader),
@@ -136,22 +165,33 @@ internal static class RegisterCommandFormat
                 KeepsLifetime = tag == Tag.KeepingPut,
             },
             Tag.Delete => new RegisterCommand.Delete(RegisterFormat.Text(ref reader), RegisterFormat.Number(ref reader)),
-            Tag.Get when isStep => new RegisterCommand.Get(RegisterFormat.Text(ref reader)),
+            Tag.Get when isStep && !isOfAttempt => new RegisterCommand.Get(RegisterFormat.Text(ref reader)),
             _ when isStep => throw new FormatException("no such step"),
             Tag.Transaction => new RegisterCommand.Transaction(
                 ReadList(whole, ref reader, ReadComparison), ReadList(whole, ref reader, ReadStep), ReadList(whole, ref reader, ReadStep)),
+            Tag.Attempt when versions is null => new RegisterCommand.Transaction(
+                Then: ReadList(whole, ref reader, ReadStepOfAttempt), If: ReadList(whole, ref reader, ReadComparison), Else: default)
+            {
+                Attempt = reader.Incarnation().Number,
+            },
             Tag.DeletePrefix => new RegisterCommand.DeletePrefix(RegisterFormat.Text(ref reader)),
             Tag.ForgetFences => new RegisterCommand.ForgetFences(RegisterFormat.Text(ref reader)),
             Tag.OpenSession => new RegisterCommand.OpenSession(reader.Number()),
             Tag.RenewSession => new RegisterCommand.RenewSession(),
             Tag.RenewSessions => new RegisterCommand.RenewSessions(RenewalResult.ReadSessions(ref reader)),
             Tag.CloseSession => new RegisterCommand.CloseSession(),
-            _ => throw new FormatException("no such command"),
+            _ => throw new FormatException(NoSuchCommand),
         };
         return tag == first ? command : command with { Session = session, Fence = fence, User = user, Versions = versions };
     }
 
     private static RegisterCommand ReadStep(Value whole, ref CanonicalReader reader) => Read(whole, ref reader, isStep: true);
+
+    private static RegisterCommand ReadStepOfAttempt(Value whole, ref CanonicalReader reader) =>
+        Read(whole, ref reader, isStep: true, isOfAttempt: true);
+
+    private static (ulong Session, ulong Fence, string User, Tag Next) ReadExtras(ref CanonicalReader reader) =>
+        (reader.Number(), reader.Number(), RegisterFormat.Text(ref reader), (Tag)reader.Number());
 
     private static KeyComparison ReadComparison(Value whole, ref CanonicalReader reader) => new(
         RegisterFormat.Text(ref reader),

@@ -45,6 +45,8 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
         if (slot != context.Slot)
             (slot, slotReadBytes) = (context.Slot, 0);
         state.Sessions.Sweep();
+        if (!context.Rules.CommandsCanBeAttempts && AttemptIn(command) != AttemptKind.None)
+            throw new FormatException(RegisterCommandFormat.NoSuchCommand);
         var decoded = RegisterCommand.Decode(command);
         if (decoded is RegisterCommand.Put { KeepsLifetime: true } && !context.Rules.PutsKeepLifetimes)
             throw new FormatException("no such command");
@@ -67,6 +69,10 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
     };
 
     public bool AsksForRetry(Value result) => RegisterRefusal.In(result) is { Kind: RefusalKind.SlotFull };
+
+    public AttemptKind AttemptIn(Value command) => RegisterCommandFormat.AttemptIn(command);
+
+    public bool HasSucceeded(Value result) => TransactionResult.HasSucceeded(result);
 
     /// <summary>
     /// Revokes all sessions, because their owners may rely on writes that were lost with the old cluster. The keys stay for one more

@@ -47,6 +47,9 @@ internal readonly record struct RegisterChange(Value? Value, ulong Version)
 /// <param name="Found">For each step, the register before the transaction. Version 0: it was absent. Only a read has the value.</param>
 internal sealed record TransactionResult(bool Succeeded, ulong Revision, EquatableArray<RegisterChange> Found)
 {
+    /// <summary>Returns <see cref="Succeeded"/> of an encoded result, and false for a <see cref="RegisterRefusal"/>.</summary>
+    public static bool HasSucceeded(Value result) => result.Bytes.Span is [1, ..];
+
     public Value Encode()
     {
         var writer = new CanonicalWriter(capacity: 32);

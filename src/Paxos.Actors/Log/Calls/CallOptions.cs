@@ -18,6 +18,9 @@ internal readonly record struct CallOptions
     /// <summary>See <see cref="Command.Revoke"/>. 0: the command cannot be revoked.</summary>
     public ulong Generation { get; init; }
 
+    /// <summary>A member proposes the command only under these <see cref="LogRules"/> or later ones. 0: under any.</summary>
+    public ulong NeededRules { get; init; }
+
     /// <summary>The command only extends a deadline. It may be applied more than once, and must not wait for a single member.</summary>
     public bool IsRenewal { get; init; }
 

@@ -121,6 +121,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         new(command, key, done)
         {
             Generation = options.Generation,
+            NeededRules = options.NeededRules,
             RepeatedWithinMs = options.LookBackMs(settings.Platform, settings.OperationTimeout),
         };
 

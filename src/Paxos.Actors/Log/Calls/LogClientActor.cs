@@ -148,7 +148,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     private bool HasVersion(object call, Value payload, Completion done)
     {
-        if (!versions.IsNeeded)
+        if (!versions.IsNeeded && !versions.LacksRules(call))
             return true;
         // A node that serves nothing has a better reason than the version. It may serve a moment later, so the call must end here.
         if (Refusal(isWrite: true) is { } refusal)

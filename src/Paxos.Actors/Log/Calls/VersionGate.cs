@@ -8,7 +8,7 @@ namespace Paxos.Actors.Log;
 /// <summary>
 /// Keeps a command out of the log until this node has applied the version that the command needs. The command then gets a later slot than
 /// that version. Replicas cannot check this themselves, because older code would apply the command anyway. A command that uses an addition
-/// without a version waits here too, until the members have agreed on it.
+/// without a version waits here too, until the members have agreed on it. So does a command that needs newer log rules.
 /// </summary>
 internal sealed class VersionGate(NodeContext node, LogGroup log)
 {
@@ -26,6 +26,15 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
 
     private VersionObstacles Obstacles => new(log, node.Self.Id, node.Board.Hearing);
 
+    /// <summary>Returns the refusal of a command that needs log rules which are not in force.</summary>
+    public static NotAppliedException RefusalOfRules(ulong needed) => new(
+        NotAppliedReason.Forming,
+        $"An update or a transaction needs log rules {needed} if it has an idempotency key. A transaction also needs them to keep a key's "
+        + "deadline or session. They are not in force on this member yet. They begin when all members are up and run release 0.6.0 or "
+        + "later, unless paxos.log.newest-rules holds them back. Nothing was proposed.");
+
+    public bool LacksRules(object call) => RulesOf(call) > log.Board.Rules;
+
     /// <summary>Returns true if the call may go on at once. Otherwise it waits, or has failed.</summary>
     public bool Admits(object call, Value command, Completion done)
     {
@@ -41,12 +50,13 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
             done.Fail(new ArgumentException($"VersionOf has failed for this command, or its JSON is invalid: {e.Message}", e));
             return false;
         }
-        if (version <= log.Board.Version && addition is null)
+        if (version <= log.Board.Version && addition is null && !LacksRules(call))
             return true;
         var limits = node.Settings.Log.Clients;
-        if (Obstacles.Certain(version).Any() || waiting.Count >= limits.MaxPending || waitingBytes >= limits.MaxPendingBytes)
+        var isHopeless = RulesOf(call) > 0 ? RulesOf(call) > node.NewestRules : Obstacles.Certain(version).Any();
+        if (isHopeless || waiting.Count >= limits.MaxPending || waitingBytes >= limits.MaxPendingBytes)
         {
-            done.Fail(Refusal(version, addition));
+            done.Fail(Refusal(call, version, addition));
             return false;
         }
         waiting.Add(new Waiting(call, done, version, addition, command.Bytes.Length, node.Platform.NowMs));
@@ -66,14 +76,14 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
             if (MayGo(each))
                 released.Add(each.Call);
             else
-                each.Done.Fail(Refusal(each.Version, each.Addition));
+                each.Done.Fail(Refusal(each.Call, each.Version, each.Addition));
         }
         waiting.RemoveAll(Ends);
         if (waiting.Exists(each => each.Addition is not null))
             log.Shapes!.Want();
         return released;
 
-        bool MayGo(Waiting each) => each.Version <= inForce && (each.Addition is null || !hasAdditions);
+        bool MayGo(Waiting each) => each.Version <= inForce && (each.Addition is null || !hasAdditions) && !LacksRules(each.Call);
 
         bool Ends(Waiting each) => MayGo(each) || each.SinceMs <= overdueMs;
     }
@@ -83,6 +93,11 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
         foreach (var each in waiting)
             each.Done.Fail(new NotAppliedException(NotAppliedReason.NoQuorum, "The node stopped before it sent the command."));
     }
+
+    private static ulong RulesOf(object call) => (call as LogCommand)?.NeededRules ?? 0;
+
+    private NotAppliedException Refusal(object call, int version, string? addition) =>
+        RulesOf(call) is > 0 and var rules ? RefusalOfRules(rules) : Refusal(version, addition);
 
     private NotAppliedException Refusal(int version, string? addition) => addition is null ? Refusal(version) : new(
         NotAppliedReason.Forming,

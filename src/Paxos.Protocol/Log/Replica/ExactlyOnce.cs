@@ -15,6 +15,12 @@ internal interface ICommandRunner
 
     /// <inheritdoc cref="IStateMachine.AsksForRetry"/>
     bool AsksForRetry(Value result);
+
+    /// <inheritdoc cref="IStateMachine.AttemptIn"/>
+    AttemptKind AttemptIn(Value command);
+
+    /// <inheritdoc cref="IStateMachine.HasSucceeded"/>
+    bool HasSucceeded(Value result);
 }
 
 /// <summary>The place of a command in the log.</summary>
@@ -26,6 +32,7 @@ internal readonly record struct CommandPlace(ulong Slot, ulong TimeMs, ulong Wal
 /// <remarks>
 /// The checks run in this order, and the first answer counts. Stored logs depend on the order.
 /// <list type="number">
+/// <item>The command is an attempt (<see cref="AttemptKind"/>), of which a copy has not succeeded.</item>
 /// <item>The command's session, or else its idempotency key, knows a copy.</item>
 /// <item>A command with a key is in a late batch, so the log may have forgotten its result.</item>
 /// <item>The client's own number for the write knows a copy, which may have come through another member.</item>
@@ -53,6 +60,37 @@ internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWr
     public Result Apply(Command.Keyed command, in CommandPlace at, Effects effects)
     {
         var payload = XxHash128.HashToUInt128(command.Payload.Bytes.Span);
+        var attempt = at.Rules.CommandsCanBeAttempts ? runner.AttemptIn(command.Payload) : AttemptKind.None;
+        return attempt == AttemptKind.None
+            ? AnswerOrRun(command, payload, attempt, at, effects)
+            : ApplyAttempt(command, payload, attempt, at, effects);
+    }
+
+    // Invariant: if one copy of an attempt has failed, no later copy writes. It could otherwise, because a key can become absent again, a
+    // quota can get room, and an idempotency key can end.
+    private Result ApplyAttempt(Command.Keyed command, UInt128 payload, AttemptKind attempt, in CommandPlace at, Effects effects)
+    {
+        var ofAttempt = IdempotencyKeys.OfAttempt(command.Key, payload);
+        if (keys.Answer(ofAttempt, payload) is { } verdict)
+        {
+            keys.Renew(ofAttempt, at.TimeMs, at.Slot);
+            return verdict;
+        }
+        // Checks need no room for a key.
+        var result = AnswerOrRun(attempt == AttemptKind.Checks ? command with { IsTransient = true } : command, payload, attempt, at, effects);
+        // Only a success leaves a key behind, so the caller needs no result to know the outcome.
+        if (result.Kind == ResultKind.ResultDropped)
+            result = new Result(ResultKind.KeyConflict, default);
+        var isVerdict = result.Kind is not (ResultKind.TooLate or ResultKind.Forgotten or ResultKind.Superseded or ResultKind.Revoked);
+        if (attempt == AttemptKind.Writes && isVerdict && !HasSucceeded(result))
+            keys.Keep(new KeptResult(ofAttempt, payload, at.TimeMs, result, at.Slot) { IsTransient = true });
+        return result;
+    }
+
+    private bool HasSucceeded(Result result) => result.Kind == ResultKind.Done && runner.HasSucceeded(result.Value);
+
+    private Result AnswerOrRun(Command.Keyed command, UInt128 payload, AttemptKind attempt, in CommandPlace at, Effects effects)
+    {
         if (keys.Answer(command.Key, payload) is { } known)
         {
             // Another copy of this retry may follow, and must find the key too.
@@ -72,6 +110,8 @@ internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWr
         var first = runner.Run(command.Payload, session: 0, sequence: 0, at.WallMs, effects);
         if (at.Rules.RefusalsLeaveKeysFree && first.Kind == ResultKind.Done && runner.AsksForRetry(first.Value))
             return KeepRefusal(command, payload, new Result(ResultKind.Busy, default), at);
+        if (attempt == AttemptKind.Checks || (attempt == AttemptKind.Writes && !HasSucceeded(first)))
+            return KeepForApp(command, first, at);
         var isTransient = command.IsTransient && at.Rules.KeysOutliveResults;
         keys.Keep(new KeptResult(command.Key, payload, at.TimeMs, first, at.Slot) { IsTransient = isTransient });
         return KeepForApp(command, first, at);

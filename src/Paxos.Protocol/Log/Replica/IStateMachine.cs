@@ -17,6 +17,19 @@ public readonly record struct Context(ulong Slot, ulong Index, ulong TimeMs, ulo
     internal EntryRules Rules { get; init; }
 }
 
+/// <summary>
+/// The attempts of one call share an idempotency key, although their bytes differ. Only an attempt that writes and succeeds uses it up.
+/// </summary>
+internal enum AttemptKind
+{
+    None,
+
+    /// <summary>The attempt changes nothing, even if it succeeds.</summary>
+    Checks,
+
+    Writes,
+}
+
 internal interface IOutput
 {
     /// <summary>Sets the command's result, which every retry gets too.</summary>
@@ -76,6 +89,12 @@ internal interface IStateMachine
 
     /// <summary>Returns true if this result says that the command has changed nothing, and may succeed in a later slot.</summary>
     bool AsksForRetry(Value result) => false;
+
+    /// <summary>Says whether the command is an attempt. It must not throw, whatever the bytes are.</summary>
+    AttemptKind AttemptIn(Value command) => AttemptKind.None;
+
+    /// <summary>Returns true if this result of an attempt says that it has succeeded.</summary>
+    bool HasSucceeded(Value result) => true;
 
     /// <summary>
     /// The encoded settings that change what a command does. They begin as those of this node. The replica then sets those of the log.

@@ -65,6 +65,9 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     /// <summary>Returns a key that only the copies of one call have.</summary>
     public static string OfCall(Command.Keyed command) => $"{command.Key}\0{new Incarnation(command.Nonce)}";
 
+    /// <summary>Returns a key that only the copies of one attempt have, even if they belong to several calls.</summary>
+    public static string OfAttempt(string key, UInt128 payload) => $"{key}\0\0{payload:x32}";
+
     public void Expire(ulong timeMs)
     {
         while (byAge.First is { Value: var oldest } && timeMs - oldest.TimeMs >= Settings.IdempotencyKeepMs)

@@ -436,11 +436,16 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
 
     bool ICommandRunner.AsksForRetry(Value result) => machine.AsksForRetry(result);
 
+    AttemptKind ICommandRunner.AttemptIn(Value command) => machine.AttemptIn(command);
+
+    bool ICommandRunner.HasSucceeded(Value result) => machine.HasSucceeded(result);
+
     bool ICommandRunner.IsOverQuota(Value command)
     {
         try
         {
-            return limitBytes > 0 && machine.SizeBytes + command.Bytes.Length > limitBytes && machine.MayGrow(command);
+            return limitBytes > 0 && machine.SizeBytes + command.Bytes.Length > limitBytes && machine.MayGrow(command)
+                && (rules.CommandsCanBeAttempts || machine.AttemptIn(command) == AttemptKind.None);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -1,0 +1,129 @@
+using System.Runtime.ExceptionServices;
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.Registers;
+
+/// <summary>
+/// The registers as one run of a transaction's function sees them. Its changes take effect together, after the function has returned.
+/// </summary>
+/// <remarks>Several reads may be in progress at once. All methods throw <see cref="InvalidOperationException"/> after the run.</remarks>
+public sealed class TypedTransaction
+{
+    private readonly Lock gate = new();
+    private readonly OrderedDictionary<string, Entry> entries = new(StringComparer.Ordinal);
+    private readonly IRegisterStore store;
+    private readonly Consistency consistency;
+    private readonly ulong? fencingToken;
+    private readonly CancellationToken ct;
+    private bool hasEnded;
+
+    internal TypedTransaction(IRegisterStore store, Consistency consistency, ulong? fencingToken, CancellationToken ct) =>
+        (this.store, this.consistency, this.fencingToken, this.ct) = (store, consistency, fencingToken, ct);
+
+    /// <summary>
+    /// Returns the value that this run has set, or else the stored one. An absent key gives the default of the type, so ask for
+    /// <c>int?</c> to tell it from 0. The transaction commits only if no key that it has read has changed.
+    /// </summary>
+    /// <param name="codec">Null: the default codec of registers.</param>
+    /// <exception cref="FormatException">The codec cannot decode the value.</exception>
+    public Task<T?> GetAsync<T>(string key, ICodec<T>? codec = null) => GetAsync(RegisterOf(key, codec));
+
+    /// <summary>
+    /// Sets a value. If this run has read the key, the key keeps its deadline, its session, and the stored JSON properties that the type
+    /// lacks. If the run has not read the key, or has deleted it, the value replaces all of these.
+    /// </summary>
+    /// <param name="ttl">Another time to live, as in <see cref="RegisterOptions.Ttl"/>.</param>
+    /// <param name="session">Another session, as in <see cref="RegisterOptions.Session"/>.</param>
+    /// <param name="codec">Null: the default codec of registers.</param>
+    /// <exception cref="ArgumentException">A stored property that the type lacks could be lost.</exception>
+    public void Set<T>(string key, T value, TimeSpan? ttl = null, ulong? session = null, ICodec<T>? codec = null) =>
+        Set(RegisterOf(key, codec), value, new RegisterOptions { Ttl = ttl, Session = session, FencingToken = fencingToken });
+
+    /// <summary>Deletes the key if it exists.</summary>
+    public void Delete(string key)
+    {
+        // This checks the key.
+        _ = store.Register<byte[]>(key);
+        var step = RegisterStep.Delete(key, fencingToken);
+        lock (gate)
+        {
+            var entry = EntryOf(key);
+            (entry.Step, entry.Written, entry.WasDeleted) = (step, null, true);
+        }
+    }
+
+    internal async Task<T?> GetAsync<T>(Register<T> register)
+    {
+        Task<RegisterItem?> reading;
+        lock (gate)
+        {
+            var entry = EntryOf(register.Key);
+            reading = entry.Step is not null ? Task.FromResult(entry.Written) : entry.Read ??= store.ReadAsync(register.Key, consistency, ct);
+        }
+        // The codec gets a copy, because it may return that memory, which the function may change.
+        return await reading.ConfigureAwait(false) is { } item ? register.DecodeForUpdate(item with { Value = item.Value.ToArray() }) : default;
+    }
+
+    internal void Set<T>(Register<T> register, T value, RegisterOptions options)
+    {
+        lock (gate)
+        {
+            var entry = EntryOf(register.Key);
+            if (entry.Read is { IsCompleted: false })
+                throw new InvalidOperationException($"The read of '{register.Key}' is still in progress. Await GetAsync before Set.");
+            var old = entry.WasDeleted ? null : entry.Stored;
+            var bytes = register.EncodeUpdate(old, value).ToArray();
+            // The version that was read vouches for the deadline and the session too, because only a put changes them.
+            var keepsLifetime = (old?.Ttl is not null && options.Ttl is null) || (old?.Session is not null && options.Session is null);
+            entry.Step = new RegisterStep(options.ToStep(register.Key, bytes, keepsLifetime));
+            entry.Written = new RegisterItem(register.Key, old?.Version ?? 0, bytes);
+        }
+    }
+
+    /// <summary>Ends the run, and returns a check for each key that it has read, and a step for each key that it has changed.</summary>
+    /// <exception cref="NotAppliedException">The cluster has not answered a read. The function may have caught this exception.</exception>
+    internal (RegisterCheck[] Checks, RegisterStep[] Steps) End()
+    {
+        lock (gate)
+            hasEnded = true;
+        List<RegisterCheck> checks = [];
+        List<RegisterStep> steps = [];
+        foreach (var (key, entry) in entries)
+        {
+            if (entry.Read is { IsCompletedSuccessfully: true })
+                checks.Add(RegisterCheck.Version(key, entry.Stored?.Version ?? 0));
+            else if (entry.Read?.Exception?.InnerException is PaxosException failure && !Attempts.IsRefusedBeforeLog(failure))
+                ExceptionDispatchInfo.Throw(failure);
+            if (entry.Step is { } step)
+                steps.Add(step);
+        }
+        return ([.. checks], [.. steps]);
+    }
+
+    private Register<T> RegisterOf<T>(string key, ICodec<T>? codec) => (Register<T>)store.Register(key, codec);
+
+    private Entry EntryOf(string key)
+    {
+        if (hasEnded)
+            throw new InvalidOperationException("The transaction's function has returned. Await all its work inside the function.");
+        if (!entries.TryGetValue(key, out var entry))
+            entries.Add(key, entry = new Entry());
+        return entry;
+    }
+
+    private sealed class Entry
+    {
+        public Task<RegisterItem?>? Read { get; set; }
+
+        /// <summary>Null if the key is absent, or was not read.</summary>
+        public RegisterItem? Stored => Read is { IsCompletedSuccessfully: true } ? Read.Result : null;
+
+        /// <summary>The last change of the key, or null.</summary>
+        public RegisterStep? Step { get; set; }
+
+        /// <summary>What a read returns after <see cref="Step"/>.</summary>
+        public RegisterItem? Written { get; set; }
+
+        public bool WasDeleted { get; set; }
+    }
+}
