@@ -111,7 +111,7 @@ public sealed class PaxosSetup : Setup
         // The names are parts of file names.
         if (!OperatingSystem.IsLinux() && Machines.FirstOrDefault(machine => machine.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } twin)
             throw new ArgumentException($"The names '{twin.Name}' and '{name}' differ only in case, which this operating system ignores.", nameof(name));
-        (commands, results) = (commands ?? Codecs.For<TCommand>(), Codecs.ForResults(results, name));
+        (commands, results) = (Codecs.OfMachine(commands) ?? Codecs.For<TCommand>(), Codecs.ForResults(results, name));
         if ((MachineSetup.CallProblem(commands, results) ?? (results as JsonCodec<TResult>)?.TypeChange) is { } problem)
             throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(create));
         var machine = new MachineSetup<TCommand, TResult>(name, create, commands, results);

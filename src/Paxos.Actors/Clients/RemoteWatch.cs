@@ -24,7 +24,7 @@ internal sealed class RemoteWatch<TEvent>(
     public async IAsyncEnumerable<TEvent> RunAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, [EnumeratorCancellation] CancellationToken ct)
     {
-        var cursor = new WatchCursor(after, keyOrPrefix, isPrefix);
+        var cursor = new WatchCursor(WatchPosition.EndOf(after), keyOrPrefix, isPrefix);
         for (var isBehind = false; ;)
         {
             var floor = client.Lineage?.Floor ?? 0;

@@ -28,6 +28,9 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
     /// <summary>Returns the log of the command. Null: the app has passed an implementation of its own.</summary>
     internal virtual IRevocable? LogOf(IPaxos paxos) => (paxos.Registers as ReplicatedRegisters)?.Calls;
 
+    internal virtual bool MayBeAppliedDespite(Exception cause) => cause is not
+        (NotAppliedException or SessionExpiredException or StaleFencingTokenException or KeyConflictException or ArgumentException);
+
     internal abstract Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options);
 
     private protected static IRegisterStore RegistersOf(IPaxos paxos, CallOptions options) =>
@@ -80,6 +83,5 @@ public sealed record Unsubscribed(string Key) : GatewayReply;
 public sealed record RequestFailed(GatewayRequest Original, Exception Cause) : GatewayReply
 {
     /// <summary>False if the request certainly had no effect.</summary>
-    public bool MayHaveBeenApplied => Original is GatewayCall { IsRead: false }
-        && Cause is not (NotAppliedException or SessionExpiredException or StaleFencingTokenException or KeyConflictException or ArgumentException);
+    public bool MayHaveBeenApplied => Original is GatewayCall { IsRead: false } call && call.MayBeAppliedDespite(Cause);
 }

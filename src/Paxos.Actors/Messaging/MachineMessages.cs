@@ -45,7 +45,7 @@ public sealed record Subscribe<TCommand, TResult>(string Machine, string Key, IA
     /// <summary>True: <see cref="Key"/> is a prefix.</summary>
     public bool IsPrefix { get; init; }
 
-    /// <summary>The events begin after this position or index. Null: they begin with a reset.</summary>
+    /// <summary>The events begin after this position. Null: they begin with a reset.</summary>
     public WatchPosition? After { get; init; }
 
     /// <summary>How fresh a reset is. <see cref="Consistency.Local"/> needs no quorum.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 
@@ -34,22 +35,94 @@ public record Put<T>(string Key, T Value, object? Request = null) : GatewayCall(
 
     internal override IEnumerable<ulong> FencingTokens => Options.FencingToken is { } token ? [token] : [];
 
-    private protected virtual RegisterOptions PutOptions => Options;
-
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options)
     {
-        var bytes = Codecs.ForRegister(Codec).Encode(Value);
-        var written = await RegistersOf(paxos, options).PutAsync(Key, bytes, PutOptions).ConfigureAwait(false);
+        var written = await PutAsync(RegistersOf(paxos, options), Codecs.ForRegister(Codec).Encode(Value)).ConfigureAwait(false);
         return written.Happened ? new PutSuccess(Key, written.Version) : new VersionMismatch(Key, written.Version);
     }
+
+    private protected virtual Task<Written> PutAsync(IRegisterStore store, ReadOnlyMemory<byte> bytes) =>
+        store.PutAsync(Key, bytes, Options);
 }
 
 /// <summary>
 /// Writes a register if it has this version. 0: it must be absent. The key keeps its deadline and session, unless the options give others.
 /// </summary>
+/// <remarks>Like an update, it keeps the stored JSON properties that the type lacks, and fails if it cannot do that.</remarks>
 public sealed record CompareAndSet<T>(string Key, ulong Version, T Value, object? Request = null) : Put<T>(Key, Value, Request)
 {
-    private protected override RegisterOptions PutOptions => Options.Replacing(Version);
+    // The codec of a value that can have properties, or null.
+    private JsonCodec<T>? Merging => Version != 0 && Codecs.ForRegister(Codec) is JsonCodec<T> json
+        && json.Model.Kind is not (TypeKind.Scalar or TypeKind.Enum) ? json : null;
+
+    // The other command with this idempotency key may be an earlier copy of this message, which has kept other properties.
+    internal override bool MayBeAppliedDespite(Exception cause) =>
+        cause is KeyConflictException ? Merging is not null : cause is not FormatException && base.MayBeAppliedDespite(cause);
+
+    private protected override async Task<Written> PutAsync(IRegisterStore store, ReadOnlyMemory<byte> bytes)
+    {
+        if (Merging is not { } json || await store.ReadAsync(Key).ConfigureAwait(false) is not { } stored)
+            return await SendAsync(bytes).ConfigureAwait(false);
+        if (stored.Version == Version)
+            return await SendAsync(Merge()).ConfigureAwait(false);
+        try
+        {
+            return await SendAsync(bytes).ConfigureAwait(false);
+        }
+        // The log answers a repeat only if it has the first bytes. The current value gives them while the kept properties are the same.
+        catch (KeyConflictException) when (TryMerge() is { } first)
+        {
+            return await SendAsync(first).ConfigureAwait(false);
+        }
+
+        Task<Written> SendAsync(ReadOnlyMemory<byte> value) => store.PutAsync(Key, value, Options.Replacing(Version));
+
+        ReadOnlyMemory<byte> Merge()
+        {
+            // An unreadable value fails as in an update.
+            _ = new RegisterDecoder<T>(store, Codec).Decode(Key, stored.Version, stored.Value);
+            return JsonUpdate.Apply(json, stored, bytes);
+        }
+
+        byte[]? TryMerge()
+        {
+            try
+            {
+                return Merge().ToArray();
+            }
+            catch (Exception e) when (e is FormatException or ArgumentException)
+            {
+                return null;
+            }
+        }
+    }
+}
+
+/// <summary>
+/// Changes a register with a function, like <see cref="RegisterUpdates.UpdateAsync"/>. The reply is <see cref="UpdateSuccess{T}"/>.
+/// </summary>
+/// <param name="Modify">
+/// Gets the default of the type if the register is absent. It runs outside of the sender, and perhaps several times, so it must not use the
+/// actor's state or have effects. If it throws, the reply is a <see cref="RequestFailed"/> with that exception.
+/// </param>
+public sealed record Update<T>(string Key, Func<T?, T> Modify, object? Request = null) : GatewayCall(Request)
+{
+    /// <summary>With an idempotency key, a repeat fails with <see cref="AlreadyAppliedException"/>.</summary>
+    public RegisterOptions Options { get; init; }
+
+    /// <inheritdoc cref="Get{T}.Codec"/>
+    public ICodec<T>? Codec { get; init; }
+
+    internal override IEnumerable<ulong> FencingTokens => Options.FencingToken is { } token ? [token] : [];
+
+    // The function and the codec may throw anything, but only before a write.
+    internal override bool MayBeAppliedDespite(Exception cause) => cause is OutcomeUnknownException or AlreadyAppliedException;
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options)
+    {
+        var (value, version) = await RegistersOf(paxos, options).Register(Key, Codec).UpdateAsync(Modify, Options).ConfigureAwait(false);
+        return new UpdateSuccess<T>(Key, value, version);
+    }
 }
 
 /// <summary>Deletes a register. The reply is <see cref="DeleteSuccess"/>, <see cref="NotFound"/> or <see cref="VersionMismatch"/>.</summary>
@@ -94,7 +167,7 @@ public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Requ
     /// <summary>True: <see cref="Key"/> is a prefix.</summary>
     public bool IsPrefix { get; init; }
 
-    /// <summary>The events begin after this position or revision. Null: they begin with a reset.</summary>
+    /// <summary>The events begin after this position. Null: they begin with a reset.</summary>
     public WatchPosition? After { get; init; }
 
     /// <inheritdoc cref="Get{T}.Codec"/>
@@ -116,13 +189,9 @@ public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Requ
     internal override async IAsyncEnumerable<GatewayReply> WatchAsync(
         IPaxos paxos, Action<Action> inOrder, [EnumeratorCancellation] CancellationToken ct)
     {
-        var values = new SubscribedValues<T>(this, new RegisterDecoder<T>(paxos.Registers, Codec), Ordered(OnUnreadable, inOrder));
-        var batches = paxos.Registers.WatchBatchesAsync(Key, IsPrefix, After, new WatchOptions { Consistency = Consistency }, ct);
-        await foreach (var batch in batches.ConfigureAwait(false))
-        {
-            if (values.Next(batch) is { } changed)
-                yield return changed;
-        }
+        var options = new WatchOptions { Consistency = Consistency, OnUnreadable = Ordered(OnUnreadable, inOrder) };
+        await foreach (var batch in paxos.Registers.WatchBatchesAsync(Key, IsPrefix, After, options, Codec, ct).ConfigureAwait(false))
+            yield return new Changed<T>(Key, batch.Revision, batch.IsReset, batch.Changes) { Position = batch.Position };
     }
 }
 
@@ -131,6 +200,9 @@ public sealed record GetSuccess<T>(string Key, T Value, ulong Version) : Gateway
 public sealed record NotFound(string Key) : GatewayReply;
 
 public sealed record PutSuccess(string Key, ulong Version) : GatewayReply;
+
+/// <param name="Value">The result of the function, which the register has at this version.</param>
+public sealed record UpdateSuccess<T>(string Key, T Value, ulong Version) : GatewayReply;
 
 /// <param name="Current">The version of the register. 0: it is absent.</param>
 public sealed record VersionMismatch(string Key, ulong Current) : GatewayReply;
@@ -152,5 +224,5 @@ public sealed record Changed<T>(string Key, ulong Revision, bool IsReset, IReadO
     private readonly Uncompared<WatchPosition?> position;
 
     /// <inheritdoc cref="Change{T}.Position"/>
-    public WatchPosition Position { get => position.Value ?? Revision; init => position = new(value); }
+    public WatchPosition Position { get => position.Value ?? WatchPosition.EndOf(Revision); init => position = new(value); }
 }

@@ -7,5 +7,5 @@ public sealed record Change<T>(string Key, Versioned<T>? Value, ulong Revision, 
     private readonly Uncompared<WatchPosition?> position;
 
     /// <summary>A watch that begins after it gets exactly the later events, or a reset. Equality ignores it.</summary>
-    public WatchPosition Position { get => position.Value ?? Revision; init => position = new(value); }
+    public WatchPosition Position { get => position.Value ?? WatchPosition.EndOf(Revision); init => position = new(value); }
 }

@@ -13,19 +13,27 @@ internal static class Codecs
         var type when type == typeof(string) => new Text(),
         var type when type == typeof(byte[]) => new Array(),
         var type when type == typeof(ReadOnlyMemory<byte>) => new Memory(),
-        _ => (object)new JsonCodec<T>(),
+        _ => (object)new JsonCodec<T> { ReadsRegisters = false },
     });
 
     /// <summary>Returns the codec with which every call reads and writes a register.</summary>
     /// <param name="own">Null: the default codec. It also reads JSON as people write it, because anybody may store a value.</param>
     public static ICodec<T> ForRegister<T>(ICodec<T>? own = null) => (own as JsonCodec<T>)?.InRegister ?? own ?? OfRegister<T>.Default;
 
+    /// <summary>Returns the codec that an app has given to a state machine, or null.</summary>
+    /// <exception cref="ArgumentException">It is the JSON codec of registers.</exception>
+    public static ICodec<T>? OfMachine<T>(ICodec<T>? own) => own is not JsonCodec<T> { IsLenient: true }
+        ? own
+        : throw new ArgumentException(
+            "A state machine cannot use the codec of registers, because a later release of Paxos may read more with it. To store the names "
+            + "of enums, pass a JsonCodec whose options have a JsonStringEnumConverter.");
+
     /// <summary>
     /// Returns the codec for the results and notifications of a state machine. They arise when the command is written already, so their type
     /// is checked now.
     /// </summary>
     /// <exception cref="ArgumentException">JSON would lose a part of such a value.</exception>
-    public static ICodec<T> ForResults<T>(ICodec<T>? results, string machine) => (results ?? For<T>()) switch
+    public static ICodec<T> ForResults<T>(ICodec<T>? results, string machine) => (OfMachine(results) ?? For<T>()) switch
     {
         JsonCodec<T> { TypeProblem: { } problem } =>
             throw new ArgumentException(

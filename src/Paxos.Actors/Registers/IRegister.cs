@@ -66,7 +66,7 @@ public interface IRegister<T>
     /// Returns the changes in their order. It waits for its node and for a quorum, so that each reset is as fresh as
     /// <see cref="ReadAsync"/>. It skips a value that the codec refuses (<see cref="WatchOptions.OnUnreadable"/>).
     /// </summary>
-    /// <param name="after">The position of a change, or a version. Null: the watch begins with the current value.</param>
+    /// <param name="after">The position of a change. Null: the watch begins with the current value.</param>
     /// <exception cref="NotAppliedException">Waiting cannot help: a permission is missing, or the node has ended.</exception>
     IAsyncEnumerable<Change<T>> WatchAsync(WatchPosition? after = null, WatchOptions options = default, CancellationToken ct = default);
 

@@ -66,6 +66,14 @@ public sealed record RegisterItem(string Key, ulong Version, ReadOnlyMemory<byte
 /// <param name="Next">The value of <c>after</c> for the next page. Null: this is the last page.</param>
 public sealed record RegisterPage(ulong Revision, IReadOnlyList<RegisterItem> Items, string? Next);
 
+/// <summary>A page of registers with values of one type.</summary>
+/// <param name="Revision">The store's revision at which the page was read.</param>
+/// <param name="Items">The readable values by their whole keys, in the order of the keys.</param>
+/// <param name="Unreadable">The keys whose values the codec refused, each with its exception.</param>
+/// <param name="Next">The value of <c>after</c> for the next page. Null: this is the last page.</param>
+public sealed record RegisterPage<T>(
+    ulong Revision, IReadOnlyDictionary<string, Versioned<T>> Items, ImmutableDictionary<string, Exception> Unreadable, string? Next);
+
 /// <param name="Version">The new version. If the condition did not hold, the current version (0: absent).</param>
 public readonly record struct Written(bool Happened, bool Created, ulong Version);
 
@@ -97,7 +105,11 @@ public sealed record RegisterEvent(RegisterEventKind Kind, ulong Revision, strin
     public bool HasMore { get; init; }
 
     /// <inheritdoc cref="Change{T}.Position"/>
-    public WatchPosition Position { get => place.Value.Position ?? Revision; init => place = new((value, StartsReset)); }
+    public WatchPosition Position
+    {
+        get => place.Value.Position ?? WatchPosition.EndOf(Revision);
+        init => place = new((value, StartsReset));
+    }
 
     /// <summary>
     /// True for the first event of a reset. If an earlier reset or transaction is unfinished, this reset replaces it. Equality ignores it.
@@ -162,7 +174,7 @@ public interface IRegisterStore
     /// Watches one key, or all keys with a prefix, in the order of the changes. Each Reset is as fresh as a linearizable read. The watch
     /// waits while the node starts, or while a Reset lacks a quorum.
     /// </summary>
-    /// <param name="after">The position of an event, or a revision. Null: the watch begins with a Reset to the current state.</param>
+    /// <param name="after">The position of an event. Null: the watch begins with a Reset to the current state.</param>
     /// <exception cref="NotAppliedException">Waiting cannot help: a permission is missing, or the node has ended.</exception>
     IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, WatchPosition? after = null, WatchOptions options = default, CancellationToken ct = default);
@@ -201,6 +213,33 @@ public static class RegisterStoreExtensions
     public static IRegister<T> Register<T>(this IRegisterStore store, string key, ICodec<T>? codec = null) => InstanceName.Problem(key) is { } problem
         ? throw new ArgumentException(problem, nameof(key))
         : new Register<T>(store, key, codec);
+
+    /// <summary>Returns a page of the registers with this prefix. An unreadable value is logged, and is not among the items.</summary>
+    /// <param name="after">The page begins after this key, or with the first one.</param>
+    /// <param name="limit">1 to 1,000 keys, the unreadable ones included. A page also ends at 1 MiB of values.</param>
+    /// <param name="codec">Null: <see cref="RegisterCodec.For"/>.</param>
+    public static async Task<RegisterPage<T>> RangeAsync<T>(
+        this IRegisterStore store,
+        string prefix,
+        string? after = null,
+        int limit = 100,
+        Consistency consistency = Consistency.Linearizable,
+        ICodec<T>? codec = null,
+        CancellationToken ct = default)
+    {
+        var page = await store.RangeAsync(prefix, after, limit, consistency, ct).ConfigureAwait(false);
+        var decoder = new RegisterDecoder<T>(store, codec);
+        var items = ImmutableSortedDictionary.CreateBuilder<string, Versioned<T>>(RegisterKey.ByBytes);
+        var unreadable = ImmutableDictionary.CreateBuilder<string, Exception>();
+        foreach (var (key, version, bytes) in page.Items)
+        {
+            if (decoder.TryDecode(new(RegisterEventKind.Reset, page.Revision, key, bytes, version), out var value, out var failure))
+                items[key] = value!;
+            else
+                unreadable[key] = failure.Cause;
+        }
+        return new(page.Revision, items.ToImmutable(), unreadable.ToImmutable(), page.Next);
+    }
 
     /// <summary>
     /// Copies all registers with the prefix into memory, and keeps the copy current until it is disposed. When the call returns, the copy has

@@ -1,14 +1,14 @@
 using System.Net.Sockets;
 using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Registers;
 
 /// <summary>
 /// Encodes values with System.Text.Json, and refuses a value that would not be read back whole. With the default options, it is the default
-/// codec of state machines for all types except strings and bytes, and writes enums as numbers. In a register, it then reads all that the
-/// default codec of registers reads.
+/// codec of state machines for all types except strings and bytes, and writes enums as numbers. Outside of state machines, it then reads
+/// like <see cref="RegisterCodec.For"/>.
 /// </summary>
 /// <example><code>new JsonCodec&lt;(string, int)&gt;(new JsonSerializerOptions { IncludeFields = true })</code></example>
 public sealed class JsonCodec<T> : ICodec<T>
@@ -29,7 +29,7 @@ public sealed class JsonCodec<T> : ICodec<T>
                 + "project's property JsonSerializerIsReflectionEnabledByDefault to true. A file-based app needs the line "
                 + "'#:property PublishAot=false'.");
         }
-        this.options = options ?? JsonSerializerOptions.Default;
+        (this.options, ReadsRegisters) = (options ?? JsonSerializerOptions.Default, options is null);
         this.options.MakeReadOnly(populateMissingResolver: true);
     }
 
@@ -56,11 +56,18 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <summary>Like <see cref="Unchecked"/>, but writes the same bytes in every process.</summary>
     internal JsonCodec<T> Sorted => field ??= new(options) { IsChecked = false, Sorting = new(options) };
 
+    /// <summary>True: outside of a state machine, it decodes like <see cref="InRegister"/>.</summary>
+    internal bool ReadsRegisters { get; init; }
+
+    /// <summary>True for the state of a machine, whose commands would change one object before a snapshot, and two after it.</summary>
+    internal bool RefusesSharing { get; init; }
+
     private bool IsExact { get; init; }
 
     private JsonSerializerOptions? Reading { get; init; }
 
-    private JsonSerializerOptions Strict => field ??= new(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
+    private JsonSerializerOptions Strict =>
+        field ??= new(Options) { TypeInfoResolver = Options.TypeInfoResolver!.WithAddedModifier(UnknownProperties.Refuse) };
 
     private SortedJson? Sorting { get; init; }
 
@@ -78,7 +85,7 @@ public sealed class JsonCodec<T> : ICodec<T>
         {
             var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
             var copy = Deserialize(bytes);
-            var change = onChange is null ? null : new ValueCheck(Model, isStrict: true).Problem(value, copy);
+            var change = onChange is null ? null : new ValueCheck(Model, isStrict: true, RefusesSharing).Problem(value, copy);
             // The strict check includes the other one, so a usual value needs only one pass.
             if (onChange is not null && change is null)
                 return bytes;
@@ -97,6 +104,8 @@ public sealed class JsonCodec<T> : ICodec<T>
 
     public T Decode(ReadOnlyMemory<byte> bytes)
     {
+        if (ReadsRegisters && !MachineReading.IsActive)
+            return InRegister.Decode(bytes);
         try
         {
             return Deserialize(bytes);
@@ -110,7 +119,7 @@ public sealed class JsonCodec<T> : ICodec<T>
         }
     }
 
-    /// <summary>Returns the path of a property that decoding ignores in these bytes, such as "$.Zip", or null.</summary>
+    /// <summary>Returns the path of a property whose data decoding ignores in these bytes, such as "$.Zip", or null.</summary>
     internal string? UnknownProperty(ReadOnlyMemory<byte> bytes)
     {
         try

@@ -12,7 +12,21 @@ public sealed record RegisterBatch(ulong Revision, bool IsReset, IReadOnlyList<R
     private readonly Uncompared<WatchPosition?> position;
 
     /// <inheritdoc cref="Change{T}.Position"/>
-    public WatchPosition Position { get => position.Value ?? Revision; init => position = new(value); }
+    public WatchPosition Position { get => position.Value ?? WatchPosition.EndOf(Revision); init => position = new(value); }
+}
+
+/// <summary>All readable changes of the watched keys at one revision, or their whole state.</summary>
+/// <param name="IsReset">
+/// True: the changes are all watched keys that exist, and replace what the caller has. An unreadable key has its last readable value, and
+/// is left out only if the caller has got none.
+/// </param>
+/// <param name="Changes">Empty only in a reset.</param>
+public sealed record RegisterBatch<T>(ulong Revision, bool IsReset, IReadOnlyList<Change<T>> Changes)
+{
+    private readonly Uncompared<WatchPosition?> position;
+
+    /// <inheritdoc cref="Change{T}.Position"/>
+    public WatchPosition Position { get => position.Value ?? WatchPosition.EndOf(Revision); init => position = new(value); }
 }
 
 public static class RegisterBatches
@@ -40,6 +54,29 @@ public static class RegisterBatches
             events.RemoveAll(each => each is { Kind: RegisterEventKind.Reset, Value: null });
             yield return new RegisterBatch(next.Revision, isReset, events) { Position = next.Position };
             events = [];
+        }
+    }
+
+    /// <summary>
+    /// Watches whole transactions and whole resets, and decodes their values. An unreadable value is logged and skipped
+    /// (<see cref="WatchOptions.OnUnreadable"/>), and its key never looks deleted.
+    /// </summary>
+    /// <remarks>Like a view, the watch keeps the last readable value of each key in memory.</remarks>
+    /// <param name="codec">Null: <see cref="RegisterCodec.For"/>.</param>
+    public static async IAsyncEnumerable<RegisterBatch<T>> WatchBatchesAsync<T>(
+        this IRegisterStore store,
+        string keyOrPrefix,
+        bool isPrefix,
+        WatchPosition? after = null,
+        WatchOptions options = default,
+        ICodec<T>? codec = null,
+        [EnumeratorCancellation] CancellationToken ct = default)
+    {
+        var values = new WatchedValues<T>(isPrefix, resumes: after is not null, new RegisterDecoder<T>(store, codec), options.OnUnreadable);
+        await foreach (var batch in store.WatchBatchesAsync(keyOrPrefix, isPrefix, after, options, ct).ConfigureAwait(false))
+        {
+            if (values.Next(batch) is { } decoded)
+                yield return decoded;
         }
     }
 

@@ -39,8 +39,15 @@ public readonly record struct WatchPosition : IParsable<WatchPosition>
     [SuppressMessage("Style", "IDE0051", Justification = "Serializers use it.")]
     private string Text { get => ToString(); init => this = Parse(value); }
 
-    /// <summary>Returns the position after a version or a revision. A watch takes it for one of its own cluster and group.</summary>
-    public static implicit operator WatchPosition(ulong revision) => new() { Revision = revision };
+    /// <summary>Returns the position after all events of a write, a transaction or a command that you have made or read.</summary>
+    /// <remarks>
+    /// To resume a watch, store the position of its last event instead. The number of an event would skip the rest of its transaction,
+    /// command or reset, and a watch takes each number for one of its own cluster and group.
+    /// </remarks>
+    /// <param name="revision">A version or a revision of the registers, or an index of a state machine.</param>
+    public static WatchPosition EndOf(ulong revision) => new() { Revision = revision };
+
+    internal static WatchPosition? EndOf(ulong? revision) => revision is { } known ? EndOf(known) : null;
 
     /// <summary>Reads the text of <see cref="ToString"/>, or a version or revision.</summary>
     /// <exception cref="FormatException">The text is neither.</exception>
@@ -59,7 +66,7 @@ public readonly record struct WatchPosition : IParsable<WatchPosition>
     {
         if (ulong.TryParse(s, NumberStyles.None, CultureInfo.InvariantCulture, out var revision))
         {
-            result = revision;
+            result = EndOf(revision);
             return true;
         }
         result = s?.Split('-', 5) switch
@@ -103,7 +110,7 @@ public sealed class WatchPositionConverter : JsonConverter<WatchPosition>
 {
     /// <inheritdoc/>
     public override WatchPosition Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.TokenType == JsonTokenType.Number && reader.TryGetUInt64(out var revision) ? revision
+        reader.TokenType == JsonTokenType.Number && reader.TryGetUInt64(out var revision) ? WatchPosition.EndOf(revision)
         : reader.TokenType == JsonTokenType.String && WatchPosition.TryParse(reader.GetString(), out var position) ? position
         : throw new JsonException();
 

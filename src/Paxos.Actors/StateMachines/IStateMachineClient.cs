@@ -102,5 +102,5 @@ public sealed record MachineEvent<TResult>(ulong Index, string Topic, bool IsRes
     private readonly Uncompared<WatchPosition?> position;
 
     /// <inheritdoc cref="Change{T}.Position"/>
-    public WatchPosition Position { get => position.Value ?? Index; init => position = new(value); }
+    public WatchPosition Position { get => position.Value ?? WatchPosition.EndOf(Index); init => position = new(value); }
 }

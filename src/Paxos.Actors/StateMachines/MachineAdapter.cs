@@ -60,7 +60,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
 
     /// <summary>Returns the version that a command needs. Null: the machine has no versions.</summary>
     public Func<Value, int>? VersionOf =>
-        Machine is IVersionedMachine<TCommand> versioned ? command => versioned.VersionOf(commands.Decode(command.Bytes)) : null;
+        Machine is IVersionedMachine<TCommand> versioned ? command => versioned.VersionOf(Read(command)) : null;
 
     public ulong? StateHash
     {
@@ -91,7 +91,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
         TCommand decoded;
         try
         {
-            decoded = commands.Decode(command.Bytes);
+            decoded = Read(command);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -105,6 +105,12 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
         Machine.LimitBytes = context.LimitBytes;
         Change(context, output, (Adapter: this, command, output), static (machine, context, call) =>
             call.output.Result(new Value(call.Adapter.resultsOfCall.Encode(machine.Apply(call.Adapter.Decode(call.command), context)))));
+    }
+
+    private TCommand Read(Value command)
+    {
+        using var reading = new MachineReading();
+        return commands.Decode(command.Bytes);
     }
 
     private TCommand Decode(Value command)
@@ -188,13 +194,13 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
 
     public ISnapshotView Freeze()
     {
-        using var culture = new InvariantCulture();
+        using var scope = new MachineScope();
         return new View(Machine.Freeze());
     }
 
     public void Restore(Stream snapshot)
     {
-        using var culture = new InvariantCulture();
+        using var scope = new MachineScope();
         Machine.Restore(snapshot);
     }
 
@@ -202,7 +208,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     {
         public void Write(Stream snapshot)
         {
-            using var culture = new InvariantCulture();
+            using var scope = new MachineScope();
             write(snapshot);
         }
     }
@@ -211,7 +217,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     private readonly struct MachineCall : IDisposable
     {
         private readonly MachineAdapter<TCommand, TResult> adapter;
-        private readonly InvariantCulture culture = new();
+        private readonly MachineScope scope = new();
 
         public MachineCall(MachineAdapter<TCommand, TResult> adapter, IOutput? output)
         {
@@ -223,18 +229,19 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
         {
             adapter.output = null;
             adapter.notifications.Clear();
-            culture.Dispose();
+            scope.Dispose();
         }
     }
 }
 
-/// <summary>Numbers and messages must be the same on machines that are set up for different countries.</summary>
-internal readonly struct InvariantCulture : IDisposable
+/// <summary>Surrounds the code of a machine, whose numbers, messages and JSON must be the same in every country and release.</summary>
+internal readonly struct MachineScope : IDisposable
 {
     private readonly CultureInfo before = CultureInfo.CurrentCulture;
     private readonly CultureInfo beforeInTexts = CultureInfo.CurrentUICulture;
+    private readonly MachineReading reading = new();
 
-    public InvariantCulture()
+    public MachineScope()
     {
         CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
         CultureInfo.CurrentUICulture = CultureInfo.InvariantCulture;
@@ -244,5 +251,6 @@ internal readonly struct InvariantCulture : IDisposable
     {
         CultureInfo.CurrentCulture = before;
         CultureInfo.CurrentUICulture = beforeInTexts;
+        reading.Dispose();
     }
 }

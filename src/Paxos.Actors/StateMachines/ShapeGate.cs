@@ -71,6 +71,7 @@ internal sealed class ShapeGate<TCommand> : IShapeGate
         var recorded = Recorded;
         if (version > recorded.Version || DifferencesFrom(recorded) is not { Exist: true } found)
             return null;
+        using var reading = new MachineReading();
         if (found.Changed.Count > 0 && NameOf(codec.Decode(command.Bytes), names) is { } name && found.Changed.Contains(name))
             return $"has the changed type '{name}'";
         return FindAddition(command.Bytes, found.Known) is { } addition ? $"sets {Printable(addition)}" : null;

@@ -67,6 +67,6 @@ internal sealed class StateJson<T>
         var options = new JsonSerializerOptions(own) { MaxDepth = maxDepth, TypeInfoResolver = resolver };
         foreach (var converter in converters)
             options.Converters.Add(converter);
-        return new(options);
+        return new(options) { RefusesSharing = true };
     }
 }

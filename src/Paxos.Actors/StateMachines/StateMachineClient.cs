@@ -113,6 +113,7 @@ internal class StateMachineClient<TCommand, TResult>(
     {
         try
         {
+            using var reading = new MachineReading();
             return results.Decode(result.Bytes);
         }
         // An ArgumentException would tell the caller that the command was not applied.

@@ -28,7 +28,7 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
     /// <exception cref="ArgumentException">JSON would change such a state. The message names the member and the remedy.</exception>
     protected StateMachine(TState initial, ICodec<TState>? codec = null)
     {
-        this.codec = codec ?? Codecs.ForState<TState>();
+        this.codec = Codecs.OfMachine(codec) ?? Codecs.ForState<TState>();
         if (this.codec is JsonCodec<TState> { TypeChange: { } change })
             throw Changed(change);
         _ = Encode(initial, isLossless: true);

@@ -23,7 +23,7 @@ internal static class StoredProperties
         {
             JsonSerializer.Deserialize<T>(json, checking);
         }
-        catch (UnknownPropertyException e)
+        catch (UnknownProperties.UnknownPropertyException e)
         {
             throw new FormatException($"The state's type lacks {e.Path}. The snapshot contains that property. "
                 + "If you have renamed it, keep its stored name with [JsonPropertyName]. Only to discard its data, declare that property "
@@ -41,7 +41,7 @@ internal static class StoredProperties
     {
         var resolver = own.TypeInfoResolver!;
         resolver = needsParameters ? resolver.WithAddedModifier(info => RequireParameters(info, own)) : resolver;
-        resolver = resolver.WithAddedModifier(RefuseUnknown);
+        resolver = resolver.WithAddedModifier(UnknownProperties.Refuse);
         return new(own) { RespectRequiredConstructorParameters = needsParameters, TypeInfoResolver = resolver };
     }
 
@@ -71,34 +71,4 @@ internal static class StoredProperties
         && only.GetParameters().Any(parameter => member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase)
             && parameter is { HasDefaultValue: true, DefaultValue: { } value }
             && !(parameter.ParameterType.IsValueType && value.Equals(Activator.CreateInstance(parameter.ParameterType))));
-
-    private static void RefuseUnknown(JsonTypeInfo info)
-    {
-        if (info.Kind != JsonTypeInfoKind.Object || info.UnmappedMemberHandling is not null
-            || info.Properties.Any(each => each.IsExtensionData))
-        {
-            return;
-        }
-        var unknown = info.CreateJsonPropertyInfo(typeof(IDictionary<string, JsonElement>), nameof(OnlyNulls));
-        (unknown.IsExtensionData, unknown.Get, unknown.Set) = (true, _ => OnlyNulls.Instance, (_, _) => { });
-        info.Properties.Add(unknown);
-    }
-
-    // Gets the unknown properties, and keeps none. A null is no data, so an earlier release may drop it.
-    private sealed class OnlyNulls : Dictionary<string, JsonElement>, IDictionary<string, JsonElement>
-    {
-        public static readonly OnlyNulls Instance = [];
-
-        JsonElement IDictionary<string, JsonElement>.this[string key] { get => this[key]; set => Accept(value); }
-
-        void IDictionary<string, JsonElement>.Add(string key, JsonElement value) => Accept(value);
-
-        private static void Accept(JsonElement value)
-        {
-            if (value.ValueKind != JsonValueKind.Null)
-                throw new UnknownPropertyException();
-        }
-    }
-
-    private sealed class UnknownPropertyException : JsonException;
 }

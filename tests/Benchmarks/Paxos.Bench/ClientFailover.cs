@@ -117,7 +117,7 @@ internal sealed class ClientFailover(IPaxos client)
     private async Task WatchAsync(ulong after)
     {
         watched["first"] = after;
-        await foreach (var change in client.Registers.WatchAsync(Key, isPrefix: false, after))
+        await foreach (var change in client.Registers.WatchAsync(Key, isPrefix: false, WatchPosition.EndOf(after)))
         {
             if (change is not { Kind: RegisterEventKind.Put, Value: { } bytes })
                 continue;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Registers;
 using Paxos.Node.Cli;
 using Paxos.Node.Tests.Http;
 using Paxos.Node.Tests.Processes;
@@ -106,7 +107,7 @@ public sealed class WatchCommandTests : TwoServers, IDisposable
     private Task<Outcome> WatchAsync(string what, ulong? from, bool isPrefix = true) => Task.Run(async () =>
     {
         using var node = new NodeClient();
-        var streams = new WatchStreams(node, what, isPrefix, from, e => Add(told, $"{e.Event} {e.Revision} {e.Key}"));
+        var streams = new WatchStreams(node, what, isPrefix, WatchPosition.EndOf(from), e => Add(told, $"{e.Event} {e.Revision} {e.Key}"));
         var client = new WatchClient(node, [.. Servers.Select(server => new Uri(server.Url))], streams, why => Add(moves, why));
         return await client.RunAsync(stop.Token);
     });

@@ -28,7 +28,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
     // An object that seems to have changed in its place may be another one, and would get the unknown properties of its predecessor.
     private readonly List<Part> changed = [];
 
-    /// <summary>The path of the first stored property that the type lacks, and that the result has.</summary>
+    /// <summary>The path of the first stored property that the type lacks, that is not null, and that the result has.</summary>
     public string? Unknown { get; private set; }
 
     /// <summary>If not null, the result must not be stored. It has the path of a property that the type lacks, and the reason.</summary>
@@ -192,9 +192,17 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
             // Only the type can ask to drop what it lacks. The default of the options does not count.
             else if (model?.Info.UnmappedMemberHandling != JsonUnmappedMemberHandling.Skip)
             {
-                Unknown ??= PathTo(part.Step);
-                unknown.Add(name);
-                parts.Add(part);
+                if (property.Value.ValueKind != JsonValueKind.Null)
+                {
+                    Unknown ??= PathTo(part.Step);
+                    unknown.Add(name);
+                    parts.Add(part);
+                }
+                // A null is no data. It never stops an update, and makes way for another spelling of its name.
+                else if (!next.Keys.Contains(name, StringComparer.OrdinalIgnoreCase))
+                {
+                    parts.Add(part);
+                }
             }
         }
         // The function may have chosen a default on purpose, and another release may have another one, or read a computed property.

@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace Paxos.Actors.Registers;
 
-/// <summary>Refuses a text whose names leave its meaning open: a repeated name, or an unknown name beside a missing parameter.</summary>
+/// <summary>Refuses a text whose names leave its meaning open: a repeated name, or unknown data beside a missing parameter.</summary>
 /// <remarks>
 /// The serializer has no option for the second rule. AllowDuplicateProperties would do for the first, but it allocates more for each
 /// object than a small object needs.
@@ -110,7 +110,7 @@ internal ref struct NameCheck(ReadOnlySpan<byte> text, bool ignoresCase)
             }
             if (index >= 0)
                 seen[index] = true;
-            else if (unknown.TokenType == JsonTokenType.None)
+            else if (unknown.TokenType == JsonTokenType.None && HasData(reader))
                 unknown = reader;
             CheckNext(ref reader, model.ValueOf(index));
         }
@@ -212,6 +212,9 @@ internal ref struct NameCheck(ReadOnlySpan<byte> text, bool ignoresCase)
     private readonly int LineOf(long position) => json[..(int)position].Count((byte)'\n') + 1;
 
     private static bool NextName(scoped ref Utf8JsonReader reader) => reader.Read() && reader.TokenType == JsonTokenType.PropertyName;
+
+    // A null is no data, so a wrong name loses nothing.
+    private static bool HasData(Utf8JsonReader name) => name.Read() && name.TokenType != JsonTokenType.Null;
 
     // FNV-1a. It is the same in each process, so the check of a write would meet a collision first.
     private static ulong HashOf(scoped ReadOnlySpan<char> key)

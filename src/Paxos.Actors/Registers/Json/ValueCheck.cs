@@ -6,7 +6,8 @@ namespace Paxos.Actors.Registers;
 
 /// <summary>Compares a value with the copy that JSON has made of it. Types with a converter are trusted, except strings.</summary>
 /// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>
-internal sealed class ValueCheck(TypeModel root, bool isStrict = false)
+/// <param name="refusesSharing">True: the strict check also finds a mutable object to which two members refer.</param>
+internal sealed class ValueCheck(TypeModel root, bool isStrict = false, bool refusesSharing = false)
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> WithFields = [];
 
@@ -57,7 +58,8 @@ internal sealed class ValueCheck(TypeModel root, bool isStrict = false)
     {
         if (model.Kind == TypeKind.Object)
         {
-            var isShared = options.ReferenceHandler is null && !(visited ??= new(ReferenceEqualityComparer.Instance)).Add(value);
+            var isShared = refusesSharing && options.ReferenceHandler is null
+                && !(visited ??= new(ReferenceEqualityComparer.Instance)).Add(value);
             return Remedy.IsOpaque(model.Type) ? Remedy.OfOpaque
                 : isShared && StateMember.DataFields(value.GetType()).Any(field => !field.IsInitOnly) ? Remedy.OfShared
                 : null;

@@ -44,19 +44,22 @@ internal sealed class ClientTarget(IEnumerable<string> contacts, string app = ""
         return new Answer.Document<RegisterTransactionResult>(await Client.Registers.TransactAsync(transaction, ct: ct));
     });
 
+    public Task<Answer> TransactAsync<T>(Func<TypedTransaction, Task<T>> transact, CancellationToken ct) =>
+        AnswerAsync(async () => new Answer.Document<T>(await Client.Registers.TransactAsync(transact, ct: ct)));
+
     public Task<Answer> ReadAsync(Uri endpoint, string key, Consistency consistency, CancellationToken ct) => AnswerAsync(async () =>
         await Client.Registers.ReadAsync(key, consistency, ct) is { } item ? new Answer.Found(item.Version, item.Value.ToArray()) : new Answer.Absent());
 
     public async Task WatchAsync(IReadOnlyList<Uri> endpoints, string key, IBenchWatch watch, CancellationToken ct)
     {
-        for (ulong? after = null; ; await Task.Delay(PauseBeforeReopening, ct))
+        for (WatchPosition? after = null; ; await Task.Delay(PauseBeforeReopening, ct))
         {
             try
             {
                 // The watch moves to another member by itself. It ends only if a member refuses it.
                 await foreach (var e in Client.Registers.WatchAsync(key, isPrefix: false, after, ct: ct))
                 {
-                    after = e.Revision;
+                    after = e.Position;
                     if (e.Kind == RegisterEventKind.Reset)
                         watch.OnReset();
                     else if (e is { Kind: RegisterEventKind.Put, Value: { } value })

@@ -89,7 +89,7 @@ internal static class WatchCommand
         if (text is null)
             return null;
         if (TypedNumber.Parse(text) is { } revision)
-            return revision;
+            return WatchPosition.EndOf(revision);
         return WatchPosition.TryParse(text.Trim().Trim('"'), out var position)
             ? position
             : throw new UsageException(

@@ -64,7 +64,8 @@ internal sealed class SharedRegisters(World world)
             var isFirst = true;
             try
             {
-                await foreach (var change in client.Paxos.Registers.WatchAsync(key, isPrefix: false, stretch?.Through, ct: enough.Token))
+                var after = WatchPosition.EndOf(stretch?.Through);
+                await foreach (var change in client.Paxos.Registers.WatchAsync(key, isPrefix: false, after, ct: enough.Token))
                 {
                     if (era != world.Era)
                         return;

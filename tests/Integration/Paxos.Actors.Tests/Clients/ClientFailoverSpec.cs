@@ -1,3 +1,4 @@
+using Paxos.Actors.Registers;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 using static Paxos.Actors.Tests.CallLoops;
@@ -31,7 +32,8 @@ public sealed class ClientFailoverSpec
         await using var session = await client.Registers.OpenSessionAsync(TimeSpan.FromSeconds(4));
         using var end = new CancellationTokenSource();
         var (written, seen, counted, names) = (new List<ulong>(), new List<ulong>(), 0, 0);
-        await using var watch = client.Registers.WatchAsync("k", isPrefix: false, after: 0, ct: end.Token).GetAsyncEnumerator();
+        await using var watch = client.Registers.WatchAsync("k", isPrefix: false, after: WatchPosition.EndOf(0), ct: end.Token)
+            .GetAsyncEnumerator();
 
         var ofMember = LongestGapAsync(end, () => Task.WhenAll(
             member.Register<string>("m").WriteAsync("v"), member.StateMachine<int, int>("count").ApplyAsync(0)));

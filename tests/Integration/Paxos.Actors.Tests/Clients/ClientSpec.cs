@@ -123,7 +123,7 @@ public sealed class ClientSpec
     {
         await using var cluster = new OnSockets();
         var registers = (await cluster.StartAsync("a")).Registers;
-        await using var changes = registers.WatchAsync("", isPrefix: true, after: 0).GetAsyncEnumerator();
+        await using var changes = registers.WatchAsync("", isPrefix: true, after: WatchPosition.EndOf(0)).GetAsyncEnumerator();
         var large = new byte[IRegisterStore.MaxValueBytes];
         await registers.WriteAsync("small", Blue);
         await registers.WriteAsync("large", large);
@@ -260,7 +260,8 @@ public sealed class ClientSpec
         foreach (var key in keys)
             Assert.Equal("blue", Text((await registers.ReadAsync(key))!.Value));
         Assert.Equal(keys, (await registers.RangeAsync("key/")).Items.Select(item => item.Key));
-        await using var changes = registers.WatchAsync(keys[7], isPrefix: false, after: written[7].Version - 1).GetAsyncEnumerator();
+        await using var changes = registers.WatchAsync(keys[7], isPrefix: false, after: WatchPosition.EndOf(written[7].Version - 1))
+            .GetAsyncEnumerator();
         Assert.Equal(written[7].Version, (await TakeAsync(changes, 1))[0].Version);
         await using var all = registers.WatchAsync("key/", isPrefix: true).GetAsyncEnumerator();
         var refused = await Assert.ThrowsAsync<ArgumentException>(async () => await all.MoveNextAsync());
@@ -323,7 +324,7 @@ public sealed class ClientSpec
         await using var cluster = await Simulated.StartAsync();
         var lamp = cluster.StartApp().Register<string>("lamp");
         var empty = await lamp.WriteAsync("");
-        await using var changes = lamp.WatchAsync(empty.Version - 1).GetAsyncEnumerator();
+        await using var changes = lamp.WatchAsync(WatchPosition.EndOf(empty.Version - 1)).GetAsyncEnumerator();
         await lamp.DeleteAsync();
         Assert.True(await changes.MoveNextAsync());
         Assert.Equal("", changes.Current.Value?.Value);

@@ -151,7 +151,7 @@ public sealed class ClientWatchesSpec
         await using var cluster = await Simulated.StartAsync("paxos.log.watch-history-events = 5", nodes: 1);
         var store = cluster["a"].Registers;
         var first = await store.WriteAsync("quiet", new byte[1]);
-        await using var watch = cluster.StartApp().Registers.WatchAsync(name, isPrefix, first.Version - 1)
+        await using var watch = cluster.StartApp().Registers.WatchAsync(name, isPrefix, WatchPosition.EndOf(first.Version - 1))
             .Where(next => next.Kind != RegisterEventKind.Progress).GetAsyncEnumerator();
         await watch.MoveNextAsync();
 
@@ -161,7 +161,7 @@ public sealed class ClientWatchesSpec
         await watch.MoveNextAsync();
 
         Assert.Equal((RegisterEventKind.Put, second.Version), (watch.Current.Kind, watch.Current.Version));
-        Assert.True((await store.WatchAsync(name, isPrefix, first.Version).FirstAsync()).StartsReset);
+        Assert.True((await store.WatchAsync(name, isPrefix, WatchPosition.EndOf(first.Version)).FirstAsync()).StartsReset);
     });
 
     [Fact]

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
+using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -47,7 +48,8 @@ public sealed class SickMemberSpec
         await using var ofMachine = await count.OpenSessionAsync(TimeSpan.FromSeconds(4));
         using var end = new CancellationTokenSource();
         var (written, seen, counted, names) = (new List<ulong>(), new List<ulong>(), 0, 0);
-        await using var watch = client.Registers.WatchAsync("k", isPrefix: false, after: 0, ct: end.Token).GetAsyncEnumerator();
+        await using var watch = client.Registers.WatchAsync("k", isPrefix: false, after: WatchPosition.EndOf(0), ct: end.Token)
+            .GetAsyncEnumerator();
         var (pause, value) = (TimeSpan.FromMilliseconds(150), new byte[sickness is "full disk" ? 100_000 : 1]);
 
         var ofMember = LongestGapAsync(end, () => Task.WhenAll(
@@ -83,7 +85,8 @@ public sealed class SickMemberSpec
     {
         await using var cluster = await Simulated.StartAsync(protocol);
         await LeadAsync(cluster, "a", "default");
-        await using var watch = cluster.StartApp().Registers.WatchAsync("k", isPrefix: false, after: 0).GetAsyncEnumerator();
+        await using var watch = cluster.StartApp().Registers.WatchAsync("k", isPrefix: false, after: WatchPosition.EndOf(0))
+            .GetAsyncEnumerator();
         var seen = NextPutAsync(watch);
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
@@ -127,7 +128,8 @@ public sealed class ManyGroupsSpec
         await using var cluster = await LedAsync(3);
         var key = KeyOf(2, 3);
         var written = await cluster["a"].Register<string>(key).WriteAsync("blue");
-        await using var changes = cluster["b"].Registers.WatchAsync(key, isPrefix: false, after: written.Version - 1).GetAsyncEnumerator();
+        await using var changes = cluster["b"].Registers.WatchAsync(key, isPrefix: false, after: WatchPosition.EndOf(written.Version - 1))
+            .GetAsyncEnumerator();
         Assert.True(await changes.MoveNextAsync());
         Assert.Equal((key, written.Version), (changes.Current.Key, changes.Current.Version));
         var refused = Assert.Throws<ArgumentException>(() => cluster["b"].Registers.WatchAsync("key/", isPrefix: true));

@@ -50,11 +50,27 @@ public sealed class ChangedValuesSpec
     {
         var (cart, constant) = (new Cart(), new Box<int>(1));
 
-        Assert.Contains("two objects of Box.Item[1]", Change<Cart[]>([cart, cart]));
-        Assert.Null(Change<Box<int>[]>([constant, constant]));
+        Assert.Contains("two objects of Box.Item[1]", ChangeOfState<Cart[]>([cart, cart]));
+        Assert.Null(ChangeOfState<Box<int>[]>([constant, constant]));
         Assert.Contains("back as a list", Change<ICollection<int>>(new HashSet<int>()));
         Assert.Contains("content of Box.Item", Change(new System.Text.StringBuilder("ab")));
         Assert.Contains("a key of Box.Item", Change(new Dictionary<string, int> { ["a😀"[..2]] = 1 }));
+    }
+
+    [Fact]
+    public void A_value_or_a_command_may_refer_to_one_object_twice()
+    {
+        var cart = new Cart { Owner = "ann" };
+
+        Accepted<Cart[]>([cart, cart]);
+        Accepted(new KeyValuePair<Cart, Box<Cart>>(cart, new(cart)));
+        Accepted(new Dictionary<string, Cart> { ["bill"] = cart, ["ship"] = cart });
+
+        static void Accepted<T>(T value)
+        {
+            Assert.Null(Change(value));
+            Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(value), RegisterCodec.For<T>().Encode(value).ToArray());
+        }
     }
 
     [Fact]
@@ -128,6 +144,13 @@ public sealed class ChangedValuesSpec
     {
         string? found = null;
         new JsonCodec<Box<T>>().Encode(new(item), change => found = change);
+        return found;
+    }
+
+    private static string? ChangeOfState<T>(T item)
+    {
+        string? found = null;
+        StateJson<Box<T>>.Of(new()).Encode(new(item), mayExtend: false, change => found = change);
         return found;
     }
 

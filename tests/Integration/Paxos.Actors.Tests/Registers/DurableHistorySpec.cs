@@ -143,7 +143,7 @@ public sealed class DurableHistorySpec
     private static async Task<List<string>> ResumeAsync(SimulatedCluster cluster, ulong stored, int count)
     {
         List<string> seen = [];
-        await foreach (var change in cluster["a"].Registers.WatchAsync("key/", isPrefix: true, after: stored))
+        await foreach (var change in cluster["a"].Registers.WatchAsync("key/", isPrefix: true, after: WatchPosition.EndOf(stored)))
         {
             if (change.Kind != RegisterEventKind.Progress)
                 seen.Add($"{change.Kind} {change.Key} {Encoding.UTF8.GetString((change.Value ?? default).Span)}");

@@ -39,7 +39,7 @@ public sealed class FreshWatchSpec
         await using var cluster = await StartBehindAsync();
         var version = (await cluster["a"].Registers.ReadAsync("key", Consistency.Local))!.Version;
         var local = Follow(cluster["a"].Register<string>("key").WatchAsync(options: Local));
-        var resumed = Follow(cluster["a"].Register<string>("key").WatchAsync(after: version - 1));
+        var resumed = Follow(cluster["a"].Register<string>("key").WatchAsync(after: WatchPosition.EndOf(version - 1)));
         var probe = cluster.CreateTestProbe("a");
         var gateway = cluster.System("a").ActorOf(PaxosGateway.Props(cluster["a"]));
         gateway.Tell(new Subscribe<string>("key", probe.Ref) { Consistency = Consistency.Local }, Akka.Actor.ActorRefs.Nobody);
@@ -53,7 +53,7 @@ public sealed class FreshWatchSpec
     public Task A_watch_that_resumes_before_the_history_gets_a_fresh_reset() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartBehindAsync("paxos.log.watch-history-events = 1");
-        var resumed = Follow(cluster["a"].Register<string>("key").WatchAsync(after: 0));
+        var resumed = Follow(cluster["a"].Register<string>("key").WatchAsync(after: WatchPosition.EndOf(0)));
         await VirtualTime.DelayAsync(Long);
         cluster.Network.Heal();
         await cluster.UntilAsync(() => resumed.Count > 0, "the watch has begun");
@@ -86,7 +86,7 @@ public sealed class FreshWatchSpec
             await cluster["b"].Register<string>("key").WriteAsync("newer");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         var newest = await cluster["b"].Register<string>("key").WriteAsync("newest");
-        var seen = Follow(cluster["a"].Register<string>("key").WatchAsync(newest.Version, Local));
+        var seen = Follow(cluster["a"].Register<string>("key").WatchAsync(WatchPosition.EndOf(newest.Version), Local));
         // Node a gets a snapshot, but not the entries after it.
         var entries = cluster.Network.Lose<Entries>(to: "a");
         cluster.Network.Heal();

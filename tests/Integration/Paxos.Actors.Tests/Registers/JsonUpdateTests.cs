@@ -49,6 +49,14 @@ public sealed class JsonUpdateTests
         ["former name"] = (() => Update<Renamed>("{'Old':1,'x':1}", _ => new() { N = 2 }), "{'x':1,'N':2}"),
         ["converter"] = (() => Update<Wrapped>("{'Item':{'N':1,'x':1}}", _ => new(new(2))), "{'Item':{'N':2,'x':1}}"),
         ["extension data"] = (() => Update<Open>("{ 'x':1,'y':2}", old => { old.Others!.Remove("x"); return old; }), "{'y':2}"),
+        ["null in a changed item"] = (() => Update<Item[]>("[{'N':1,'x':null}]", _ => [new(2)]), "[{'N':2,'x':null}]"),
+        ["null in equal items"] = (() => Update<Item[]>("[{'N':1,'x':null},{'N':1}]", old => old[1..]), "[{'N':1,'x':null}]"),
+        ["null in another subtype"] = (() => Update<Pet>("{'$type':'cat','Lives':9,'x':null}", _ => new Dog()), "{'$type':'dog'}"),
+        ["null in a moved value"] = (
+            () => Update<Dictionary<string, Item>>("{'a':{'N':1,'x':null}}", old => new() { ["b"] = old["a"] }), "{'b':{'N':1}}"),
+        ["null in a second spelling"] = (() => Update("{'n':null}", _ => new(2), new JsonCodec<Item>(new())), "{'N':2}"),
+        ["null in a value that cannot be encoded"] = (() => Update<Touchy>("{'N':0,'x':null}", _ => new(1)), "{'N':1,'Inverse':1}"),
+        ["defaults"] = (() => Update<Limits>("{}", old => old with { Paused = true }), "{'MaxRunning':2,'Paused':true}"),
         ["skip"] = (() => Update<Pruned[]>("[{'N':1,'x':1},{'N':2,'x':1}]", old => [old[0], new(3)]), "[{'N':1},{'N':3}]"),
     };
 
@@ -63,6 +71,8 @@ public sealed class JsonUpdateTests
         ["moved over another"] = (() => Update<Dictionary<string, Item>>(Counters, old => new() { ["b"] = old["a"] }), "$.a.x"),
         ["shifted"] = (() => Update<Offers>(Prices, old => new(new(3, 3), old.Now)), "$.Now.x"),
         ["shifted to a free place"] = (() => Update<Offers>("{'Now':{'N':1,'Price':1,'x':1}}", old => new(new(3, 3), old.Now)), "$.Now.x"),
+        ["data beside a null"] = (() => Update<Item[]>("[{'N':1,'x':null,'y':[null]}]", _ => [new(2)]), "$[0].y"),
+        ["value that cannot be encoded"] = (() => Update<Touchy>("{'N':0,'x':null,'y':1}", _ => new(1)), "$.y,"),
         ["second spelling"] = (() => Update("{'n':1}", _ => new(2), new JsonCodec<Item>(new())), "$.n"),
     };
 
@@ -87,6 +97,13 @@ public sealed class JsonUpdateTests
     }
 
     private sealed record Item(int N = 0);
+
+    private sealed record Limits(int MaxRunning = 2, bool Paused = false);
+
+    private sealed record Touchy(int N)
+    {
+        public int Inverse => 1 / N;
+    }
 
     private sealed record Box(Item? Item);
 

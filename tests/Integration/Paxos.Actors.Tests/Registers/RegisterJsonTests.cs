@@ -104,6 +104,9 @@ public sealed class RegisterJsonTests
     {
         Reads(new Shop(Mode.Open, 0), "{}", "{'mode':0}", "{'Mode':0,'MaxItems':0,'New':{'a':[1]}}");
         Reads(new Defaults(1, null), "{'count':1,'New':1}");
+        Reads(new Box<string?>(null), "{'Email':null}", "{'a': /* none */ null,'b':null}");
+        Reads(new Box<Point[]?>(null), "{'Other':null}");
+        Refuses<Box<string?>>("{'a':null,'b':0}", "{'a':[null]}", "{'a':'null'}", "{'a':");
         Refuses<Shop>("{'Mode':0,'MaxItem':6}", "{'max_items':6,'mode':0}");
         Refuses<Box<Dictionary<string, Point?[]>>>("{'item':{'a':[null,{'y':1}]}}");
         Refuses<Shape>("{'Kind':'dot','a':{'X':1}}");
@@ -153,7 +156,7 @@ public sealed class RegisterJsonTests
         Survives(new Dictionary<bool, DateOnly?> { [true] = DateOnly.MinValue, [false] = null });
         Survives(new Dictionary<string, string?> { ["é<"] = "\"😀", [new string('k', 300)] = null });
         Survives(new Box<DateTimeOffset>(DateTimeOffset.MinValue));
-        Survives(new Box<WatchPosition?>(7));
+        Survives(new Box<WatchPosition?>(WatchPosition.EndOf(7)));
         Survives(new KeyValuePair<string, byte[]>("a", [1]));
 
         static void Survives<T>(T value)
@@ -170,7 +173,7 @@ public sealed class RegisterJsonTests
     [InlineData("{'mode':2,'maxItem':1}", false)]
     public void A_large_read_allocates_at_most_twice_as_much_as_the_strict_codec(string last, bool isReadable)
     {
-        var strict = Allocated(new JsonCodec<Shop[]>(), "{'Mode':2,'MaxItems':1}", "{}", isReadable: true);
+        var strict = Allocated(Codecs.For<Shop[]>(), "{'Mode':2,'MaxItems':1}", "{}", isReadable: true);
 
         Assert.InRange(Allocated(Codecs.ForRegister<Shop[]>(), "{'mode':'closed','maxItems':'1'}", last, isReadable), 0, 2 * strict);
 

@@ -145,7 +145,8 @@ public sealed class RegistersSpec
         Assert.Equal([RegisterEventKind.Put, RegisterEventKind.Delete], seen.Select(one => one.Kind));
         Assert.Equal(red.Version, seen[0].Revision);
         // These events come from the node's history.
-        await using var late = cluster["a"].Registers.WatchAsync("color", isPrefix: false, after: blue.Version).GetAsyncEnumerator();
+        await using var late = cluster["a"].Registers.WatchAsync("color", isPrefix: false, after: WatchPosition.EndOf(blue.Version))
+            .GetAsyncEnumerator();
         Assert.True(await late.MoveNextAsync());
         Assert.Equal((RegisterEventKind.Put, red.Version), (late.Current.Kind, late.Current.Revision));
     });

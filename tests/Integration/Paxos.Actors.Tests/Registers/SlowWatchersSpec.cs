@@ -23,7 +23,8 @@ public sealed class SlowWatchersSpec
         var revision = await RewriteAsync(store);
         for (var i = 0; i < 10; i++)
         {
-            watches.Add(store.WatchAsync("prices/", isPrefix: true, isInReset ? null : revision - 1).GetAsyncEnumerator());
+            watches.Add(store.WatchAsync("prices/", isPrefix: true, isInReset ? null : WatchPosition.EndOf(revision - 1))
+                .GetAsyncEnumerator());
             Assert.True(await watches[^1].MoveNextAsync());
             revision = await RewriteAsync(store);
         }

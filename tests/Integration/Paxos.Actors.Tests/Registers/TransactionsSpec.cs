@@ -29,12 +29,13 @@ public sealed class TransactionsSpec
             Assert.Equal(kind, Assert.Single(await NextAsync(ofKey)).Kind);
         foreach (var store in (IRegisterStore[])[member, app])
         {
-            await using var batches = store.WatchBatchesAsync("k/", isPrefix: true, after: 0).GetAsyncEnumerator();
+            await using var batches = store.WatchBatchesAsync("k/", isPrefix: true, after: WatchPosition.EndOf(0)).GetAsyncEnumerator();
             foreach (var count in (int[])[100, 100, 100, 300])
                 Assert.Equal(count, (await NextAsync(batches)).DistinctBy(each => each.Key).Count());
 
-            var interrupted = await store.WatchAsync("k/", isPrefix: true, after: 0).FirstAsync();
-            Assert.Equal((true, "k/0"), (interrupted.HasMore, (await store.WatchAsync("k/", isPrefix: true, interrupted.Revision).FirstAsync()).Key));
+            var interrupted = await store.WatchAsync("k/", isPrefix: true, after: WatchPosition.EndOf(0)).FirstAsync();
+            var again = await store.WatchAsync("k/", isPrefix: true, WatchPosition.EndOf(interrupted.Revision)).FirstAsync();
+            Assert.Equal((true, "k/0"), (interrupted.HasMore, again.Key));
         }
     });
 

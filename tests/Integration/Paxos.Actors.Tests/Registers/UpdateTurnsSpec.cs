@@ -20,7 +20,8 @@ public sealed class UpdateTurnsSpec
         var updates = await Task.WhenAll(Enumerable.Range(0, 60).Select(_ => paxos.Register<int>("n").UpdateAsync(Count, maxAttempts: 1)));
 
         Assert.Equal(Enumerable.Range(1, 60), updates.Select(update => update.Value));
-        Assert.Equal(updates, await paxos.Register<int>("n").WatchAsync(start.Version).Take(60).Select(each => each.Value!).ToArrayAsync());
+        var changes = paxos.Register<int>("n").WatchAsync(WatchPosition.EndOf(start.Version));
+        Assert.Equal(updates, await changes.Take(60).Select(each => each.Value!).ToArrayAsync());
         Assert.Equal(60, runs);
 
         int Count(int old)

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
@@ -36,7 +37,7 @@ public sealed class MachineSessionsSpec
         Assert.Equal(alice.Number, (await alice.ApplyAsync(new Acquire("door"))).Session);
 
         // Also at another node, a watch continues after its last event.
-        await foreach (var later in LocksOn(cluster, "a").WatchAsync("d", isPrefix: true, after: events.Current.Index))
+        await foreach (var later in LocksOn(cluster, "a").WatchAsync("d", isPrefix: true, after: WatchPosition.EndOf(events.Current.Index)))
         {
             Assert.Equal((false, "door", alice.Number), (later.IsReset, later.Topic, later.Notification!.Session));
             break;

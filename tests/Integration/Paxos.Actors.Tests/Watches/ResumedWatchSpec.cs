@@ -27,7 +27,7 @@ public sealed class ResumedWatchSpec : IDisposable
 
         foreach (var (maker, reader) in all.SelectMany(maker => all.Select(reader => (maker, reader))))
         {
-            var changes = await ChangesAsync(maker, after: 0, 7);
+            var changes = await ChangesAsync(maker, after: WatchPosition.EndOf(0), 7);
             Assert.Equal(["Put k/1", "Put k/2", "Put k/3", "Delete k/1", "Delete k/2", "Delete k/3", "Put k/4"], changes.Select(Text));
             for (var i = 1; i < changes.Count; i++)
                 Assert.Equal(changes[i..].Select(Text), (await ChangesAsync(reader, changes[i - 1].Position, 7 - i)).Select(Text));
@@ -38,7 +38,7 @@ public sealed class ResumedWatchSpec : IDisposable
             Assert.Equal("Delete k/1", Text(await reader.Registers.WatchAsync("k/1", isPrefix: false, rest.Position).FirstAsync()));
             Assert.True((await reader.Registers.WatchAsync("k/1", isPrefix: false, changes[0].Position).FirstAsync()).StartsReset);
 
-            var rings = await BellOf(maker).WatchAsync("ring", after: 0).Take(5).ToListAsync();
+            var rings = await BellOf(maker).WatchAsync("ring", after: WatchPosition.EndOf(0)).Take(5).ToListAsync();
             Assert.Equal([1, 2, 3, 1, 2], rings.Select(ring => ring.Notification));
             for (var i = 1; i < rings.Count; i++)
                 Assert.Equal(rings[i..], await BellOf(reader).WatchAsync("ring", after: rings[i - 1].Position).Take(5 - i).ToListAsync());
@@ -76,15 +76,15 @@ public sealed class ResumedWatchSpec : IDisposable
             await PutAsync(cluster["a"], key);
         foreach (var name in (string[])["bell", "gong", "gong", "gong"])
             await BellOf(cluster["a"], name).ApplyAsync(1);
-        var ofKey = (await cluster["a"].Register<int>(keys[0]).WatchAsync(0).FirstAsync()).Position;
-        var ofBell = (await BellOf(cluster["a"]).WatchAsync("ring", after: 0).FirstAsync()).Position;
+        var ofKey = (await cluster["a"].Register<int>(keys[0]).WatchAsync(WatchPosition.EndOf(0)).FirstAsync()).Position;
+        var ofBell = (await BellOf(cluster["a"]).WatchAsync("ring", after: WatchPosition.EndOf(0)).FirstAsync()).Position;
         var paxos = Of(cluster, process);
 
         foreach (var foreign in (WatchPosition[])[ofKey, ofBell])
         {
             Assert.True((await paxos.Register<int>(keys[1]).WatchAsync(foreign).FirstAsync()).IsReset);
             Assert.True((await BellOf(paxos, "gong").WatchAsync("ring", after: foreign).FirstAsync()).IsReset);
-            Assert.False((await paxos.Register<int>(keys[1]).WatchAsync(foreign.Revision).FirstAsync()).IsReset);
+            Assert.False((await paxos.Register<int>(keys[1]).WatchAsync(WatchPosition.EndOf(foreign.Revision)).FirstAsync()).IsReset);
         }
     });
 
@@ -122,7 +122,7 @@ public sealed class ResumedWatchSpec : IDisposable
 
         foreach (var consistency in Enum.GetValues<Consistency>())
         {
-            foreach (var after in (WatchPosition[])[1000, ulong.MaxValue, owed])
+            foreach (var after in (WatchPosition[])[WatchPosition.EndOf(1000), WatchPosition.EndOf(ulong.MaxValue), owed])
             {
                 var first = await paxos.Registers.WatchAsync("k/", isPrefix: true, after, new() { Consistency = consistency }).FirstAsync();
                 Assert.Equal("Reset k/1", Text(first));
@@ -161,7 +161,7 @@ public sealed class ResumedWatchSpec : IDisposable
         foreach (var paxos in (IPaxos[])[cluster["a"], app])
         {
             Assert.True(await paxos.Register<int>("k").WatchAsync(lost.Position).FirstAsync() is { IsReset: true });
-            Assert.True(await paxos.Register<int>("k").WatchAsync(lost.Revision).FirstAsync() is { IsReset: true });
+            Assert.True(await paxos.Register<int>("k").WatchAsync(WatchPosition.EndOf(lost.Revision)).FirstAsync() is { IsReset: true });
             Assert.True(await paxos.Register<int>("k").WatchAsync(following.Current.Position).FirstAsync() is { IsReset: false });
         }
     });

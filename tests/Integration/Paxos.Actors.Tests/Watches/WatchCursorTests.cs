@@ -19,7 +19,7 @@ public sealed class WatchCursorTests
         ];
         foreach (var breaks in Enumerable.Range(0, 1 << all.Length))
         {
-            var (cursor, taken) = (new WatchCursor(4, "", isPrefix: true), new List<WatchStep>());
+            var (cursor, taken) = (new WatchCursor(WatchPosition.EndOf(4), "", isPrefix: true), new List<WatchStep>());
             while (taken.Count < all.Length)
             {
                 cursor = isStored ? new WatchCursor(WatchPosition.Parse($"{cursor.Position}"), "", isPrefix: true) : cursor;
@@ -46,7 +46,7 @@ public sealed class WatchCursorTests
     [InlineData("| =2a .2 +3a", "after4 =2a! .2 +3a")]
     public void A_cursor_follows_streams(string steps, string expected)
     {
-        var cursor = new WatchCursor(4, "", isPrefix: true);
+        var cursor = new WatchCursor(WatchPosition.EndOf(4), "", isPrefix: true);
 
         Assert.Equal(expected, string.Join(' ', steps.Split(' ').Select(Follow).OfType<string>()));
 

@@ -59,7 +59,7 @@ public sealed class WatchPositionTests
 
     [Fact]
     public void A_revision_that_an_app_has_stored_reads_as_a_position() =>
-        Assert.Equal(new Checkpoint(7, null), Codecs.ForRegister<Checkpoint>().Decode("""{"At":7}"""u8.ToArray()));
+        Assert.Equal(new Checkpoint(WatchPosition.EndOf(7), null), Codecs.ForRegister<Checkpoint>().Decode("""{"At":7}"""u8.ToArray()));
 
     [Theory]
     [InlineData("")]
@@ -112,7 +112,7 @@ public sealed class WatchPositionTests
 
     public sealed record Checkpoint(WatchPosition At, WatchPosition? Maybe);
 
-    private sealed class Checkpoints() : StateMachine<Checkpoint, WatchPosition, Checkpoint>(new Checkpoint(0, null))
+    private sealed class Checkpoints() : StateMachine<Checkpoint, WatchPosition, Checkpoint>(new Checkpoint(WatchPosition.EndOf(0), null))
     {
         public override Checkpoint Apply(WatchPosition command, in Context context) => State = new Checkpoint(command, command);
 

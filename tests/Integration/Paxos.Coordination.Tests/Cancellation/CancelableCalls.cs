@@ -40,6 +40,8 @@ internal static class CancelableCalls
         new("IRegisterStore.OpenSessionAsync", (app, ct) => app.KeepAsync(app.Store.OpenSessionAsync(CancelingApp.Timeout, ct))),
         Watch("IRegisterStore.WatchAsync", (app, ct) => app.Store.WatchAsync("key", isPrefix: false, ct: ct)),
         Watch("RegisterBatches.WatchBatchesAsync", (app, ct) => app.Store.WatchBatchesAsync("", isPrefix: true, ct: ct)),
+        Watch("RegisterBatches.WatchBatchesAsync", (app, ct) => app.Store.WatchBatchesAsync<byte[]>("", isPrefix: true, ct: ct)),
+        new("RegisterStoreExtensions.RangeAsync", (app, ct) => app.Store.RangeAsync<byte[]>("", ct: ct)),
 
         new("IRegister.ReadAsync", (app, ct) => app.Number.ReadAsync(ct)),
         new("IRegister.WriteAsync", (app, ct) => app.Number.WriteAsync(1, ct)),

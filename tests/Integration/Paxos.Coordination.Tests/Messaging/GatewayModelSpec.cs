@@ -261,7 +261,7 @@ public sealed class GatewayModelSpec
             Subscriptions.Add(request);
             gateway.Tell(new Subscribe<int>(Feed, self, request)
             {
-                After = model.FeedVersion > 0 && Random.Next(2) == 0 ? model.FeedVersion : null,
+                After = model.FeedVersion > 0 && Random.Next(2) == 0 ? WatchPosition.EndOf(model.FeedVersion) : null,
                 Codec = Random.Next(2) == 0 ? new JsonCodec<int>(new JsonSerializerOptions()) : null,
                 OnUnreadable = Random.Next(2) == 0 ? _ => { } : null,
             });

@@ -23,7 +23,7 @@ public sealed class RestartingActorSpec
         (string Difference, Func<Subscribe<int>, GatewaySubscription> Second, int Events)[] table =
         [
             ("nothing", first => first, 1),
-            ("After", first => first with { After = version }, 1),
+            ("After", first => first with { After = WatchPosition.EndOf(version) }, 1),
             ("codec", first => first with { Codec = new JsonCodec<int>(new JsonSerializerOptions()) }, 1),
             ("OnUnreadable", first => first with { OnUnreadable = _ => { } }, 1),
             ("type", first => new Subscribe<long>(first.Key, first.Subscriber), 2),
@@ -163,7 +163,7 @@ public sealed class RestartingActorSpec
         var actor = app.Start(
             context => app.Gateway.Tell(failsAt switch
             {
-                "event after its revision" => new Subscribe<int>("key", context.Self) { After = version },
+                "event after its revision" => new Subscribe<int>("key", context.Self) { After = WatchPosition.EndOf(version) },
                 "leader" => new SubscribeLeader(Name, context.Self),
                 "invalid subscription" => new Subscribe<int>("/", context.Self),
                 "invalid hold" => new Campaign(Name, new string('x', 5000), context.Self),

@@ -45,6 +45,21 @@ public sealed class StoredJsonSpec
         }
     });
 
+    [Theory]
+    [InlineData("{}", """{"Paused":true}""")]
+    [InlineData("""{"paused":false}""", """{"paused":true}""")]
+    [InlineData("""{"MaxRunning":5}""", """{"MaxRunning":5,"Paused":true}""")]
+    [InlineData(null, """{"MaxRunning":null,"Paused":true}""")]
+    public Task An_update_gives_no_value_to_an_absent_nullable_property(string? stored, string expected) => RunAsync(async (_, paxos) =>
+    {
+        if (stored is not null)
+            await paxos.Register<string>("tenants/acme").WriteAsync(stored);
+
+        await paxos.Register<Overrides>("tenants/acme").UpdateAsync(old => (old ?? new()) with { Paused = true });
+
+        Assert.Equal(expected, (await paxos.Register<string>("tenants/acme").ReadAsync())!.Value);
+    });
+
     [Fact]
     public Task An_odd_name_does_not_reach_a_message() => RunAsync(async (_, paxos) =>
     {
@@ -139,6 +154,8 @@ public sealed class StoredJsonSpec
     }
 
     private sealed record Limits(int MaxItems, string Shop);
+
+    private sealed record Overrides(int? MaxRunning = null, bool? Paused = null);
 
     private record struct Point(int X);
 

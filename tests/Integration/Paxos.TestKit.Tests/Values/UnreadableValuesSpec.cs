@@ -35,7 +35,8 @@ public sealed class UnreadableValuesSpec
             ["a=7 c=", "a=x b=3", "reset a=7 b=2, !a, b=3"],
         ]
         from process in (string[])["a", "app"]
-        select (object[])[process, .. row];
+        from way in (string[])["prefix", "batches"]
+        select (object[])[process, way, .. row];
 
     [Theory]
     [MemberData(nameof(OneKey))]
@@ -56,12 +57,13 @@ public sealed class UnreadableValuesSpec
 
     [Theory]
     [MemberData(nameof(Resumed))]
-    public Task A_resumed_subscription_gets_its_reset_when_that_can_be_whole(string process, string missed, string later, string seen) =>
+    public Task A_resumed_subscription_gets_its_reset_when_that_can_be_whole(
+        string process, string way, string missed, string later, string seen) =>
         RunAsync(process, async app =>
         {
             var start = await app.WriteAsync("a=1 b=2 c=3");
             await app.WriteAsync($"{missed} z=1 z=");
-            var consumer = app.Follow("prefix", "p/", start);
+            var consumer = app.Follow(way, "p/", WatchPosition.EndOf(start));
             await app.WriteAsync(later);
 
             Assert.Equal(seen, consumer.Seen);
@@ -74,7 +76,7 @@ public sealed class UnreadableValuesSpec
     {
         var start = await app.WriteAsync("a=1 b=2 c=3");
         await app.WriteAsync("a=x c= z=1 z=");
-        var first = app.Follow("prefix", "p/", start);
+        var first = app.Follow("prefix", "p/", WatchPosition.EndOf(start));
         await app.WriteAsync("b=3");
         var stored = first.Positions.ToList();
         Assert.Equal("!a, b=2, b=3", first.Seen);
@@ -100,6 +102,23 @@ public sealed class UnreadableValuesSpec
         foreach (var position in first.Positions)
             resumed.Add(await app.ResumeAsync(position));
         Assert.Equal(["!b, !d, a=1 c=3", "!b, !d, a=1 c=3", "!b, !d, c=3", ""], resumed);
+    });
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("app")]
+    public Task A_typed_range_reports_an_unreadable_key_and_goes_on_after_it(string process) => RunAsync(process, async app =>
+    {
+        var revision = await app.WriteAsync("c=3 b=x a=1 d=4");
+
+        var first = await app.Paxos.Registers.RangeAsync<int>("p/", limit: 2);
+        var rest = await app.Paxos.Registers.RangeAsync<int>("p/", first.Next);
+
+        Assert.Equal(["p/a=1", "p/c=3", "p/d=4"], first.Items.Concat(rest.Items).Select(each => $"{each.Key}={each.Value.Value}"));
+        Assert.Equal((revision, revision, null), (rest.Revision, rest.Items["p/d"].Version, rest.Next));
+        Assert.IsType<FormatException>(first.Unreadable["p/b"]);
+        Assert.Empty(rest.Unreadable);
+        Assert.Contains("'p/b' is unreadable", Assert.Single(app.Errors), StringComparison.Ordinal);
     });
 
     [Fact]
@@ -264,6 +283,11 @@ public sealed class UnreadableValuesSpec
                 _ = consumer.WatchAsync(Paxos.Register<int>(key));
                 return consumer;
             }
+            if (way == "batches")
+            {
+                _ = consumer.WatchAsync(Paxos.Registers, key, after);
+                return consumer;
+            }
             var actor = Cluster.System(Process).ActorOf(Props.Create(() => new Subscriber(consumer)));
             Gateway.Tell(new Subscribe<int>(key, actor) { IsPrefix = way == "prefix", After = after, OnUnreadable = actor.Tell }, actor);
             return consumer;
@@ -293,6 +317,19 @@ public sealed class UnreadableValuesSpec
             {
                 await foreach (var change in register.WatchAsync(options: new() { OnUnreadable = Add }))
                     Add(change.IsReset, change is { IsReset: true, Value: null } ? [] : [change]);
+            }
+            catch (Actors.Exceptions.NotAppliedException)
+            {
+                lines.Add("ended");
+            }
+        }
+
+        public async Task WatchAsync(IRegisterStore store, string prefix, WatchPosition? after)
+        {
+            try
+            {
+                await foreach (var batch in store.WatchBatchesAsync<int>(prefix, isPrefix: true, after, new() { OnUnreadable = Add }))
+                    Add(batch.IsReset, batch.Changes);
             }
             catch (Actors.Exceptions.NotAppliedException)
             {

@@ -78,7 +78,8 @@ public sealed class RequestMemoryTests
         context.Response.Body = body;
         var value = RandomBytes(100_000);
         var writer = new RegisterEventWriter(context.Response, isPrefix: false);
-        await writer.WriteAsync(new RegisterEvent(RegisterEventKind.Put, 7, "lamp", value, 7) { Position = 7 }, CancellationToken.None);
+        var put = new RegisterEvent(RegisterEventKind.Put, 7, "lamp", value, 7) { Position = WatchPosition.EndOf(7) };
+        await writer.WriteAsync(put, CancellationToken.None);
         Assert.Equal(RegisterEventWriter.PieceBytes / 3 * 4, body.LargestWrite);
         Assert.Equal(
             "id: 7\nevent: put\ndata: {\"key\":\"lamp\",\"version\":7,\"value\":\"" + Convert.ToBase64String(value)

@@ -33,7 +33,7 @@ internal class MessageApi(IPaxos paxos, ActorSystem system) : IRegisterApi, ILoc
         subscriber => new Subscribe<int>(key, subscriber)
         {
             IsPrefix = isPrefix,
-            After = after,
+            After = after is { } revision ? WatchPosition.EndOf(revision) : null,
         },
         changed => changed.Changes.Select(_ => changed.IsReset));
 

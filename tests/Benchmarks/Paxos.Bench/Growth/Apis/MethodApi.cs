@@ -31,7 +31,8 @@ internal sealed class MethodApi(IPaxos paxos) : IPageApi, ISessionApi, ILockApi,
     public Task<long> DeletePrefixAsync(string prefix) => paxos.Registers.DeletePrefixAsync(prefix);
 
     public Feed Watch(string key, bool isPrefix, ulong? after) => Feed.Of(
-        paxos.Registers.WatchAsync(key, isPrefix, after).Where(change => change.Kind != RegisterEventKind.Progress),
+        paxos.Registers.WatchAsync(key, isPrefix, after is { } revision ? WatchPosition.EndOf(revision) : null)
+            .Where(change => change.Kind != RegisterEventKind.Progress),
         change => change.Kind == RegisterEventKind.Reset);
 
     public Task<RegisterView<int>> OpenViewAsync(string prefix) => paxos.Registers.OpenViewAsync<int>(prefix);

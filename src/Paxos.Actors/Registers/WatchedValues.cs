@@ -1,14 +1,13 @@
-using Paxos.Actors.Registers;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.Actors.Messaging;
+namespace Paxos.Actors.Registers;
 
-/// <summary>Turns the batches of one <see cref="Subscribe{T}"/> into its messages.</summary>
+/// <summary>Decodes the batches of one typed watch or subscription.</summary>
 /// <remarks>
 /// Invariant: no reset lacks an unreadable key of which the subscriber may have a value. If that value is unknown, the reset is owed until
 /// the key is readable or gone. Meanwhile each position owes the reset too, so a subscriber that resumes there still gets it.
 /// </remarks>
-internal sealed class SubscribedValues<T>(Subscribe<T> request, RegisterDecoder<T> decoder, Action<UnreadableValue>? onUnreadable)
+internal sealed class WatchedValues<T>(bool isPrefix, bool resumes, RegisterDecoder<T> decoder, Action<UnreadableValue>? onUnreadable)
 {
     // The last readable value of each key that exists.
     private readonly Dictionary<string, KeptValue<T>> good = new(StringComparer.Ordinal);
@@ -17,10 +16,10 @@ internal sealed class SubscribedValues<T>(Subscribe<T> request, RegisterDecoder<
     private readonly HashSet<string> awaited = new(StringComparer.Ordinal);
 
     // False while the subscriber may have values from an earlier subscription.
-    private bool knowsAll = request.After is null;
+    private bool knowsAll = !resumes;
 
     /// <summary>Returns null if the batch has nothing for the subscriber.</summary>
-    public Changed<T>? Next(RegisterBatch batch)
+    public RegisterBatch<T>? Next(RegisterBatch batch)
     {
         var isResetDue = batch.IsReset || awaited.Count > 0;
         var changes = batch.IsReset ? BeginReset(batch) : [];
@@ -34,7 +33,7 @@ internal sealed class SubscribedValues<T>(Subscribe<T> request, RegisterDecoder<
             }
             onUnreadable?.Invoke(failure);
             // The reset of a single key has nothing else to say, so it always waits.
-            if (batch.IsReset && !(request.IsPrefix && (knowsAll || good.ContainsKey(@event.Key))))
+            if (batch.IsReset && !(isPrefix && (knowsAll || good.ContainsKey(@event.Key))))
                 awaited.Add(@event.Key);
         }
         if (isResetDue && awaited.Count == 0)
@@ -64,7 +63,7 @@ internal sealed class SubscribedValues<T>(Subscribe<T> request, RegisterDecoder<
             good[@event.Key] = new KeptValue<T>(@event, value);
     }
 
-    private Changed<T> Reset(RegisterBatch batch, List<Change<T>> unsent)
+    private RegisterBatch<T> Reset(RegisterBatch batch, List<Change<T>> unsent)
     {
         knowsAll = true;
         // Nobody has got the values of this batch yet, so they need no second decoding.
@@ -81,10 +80,10 @@ internal sealed class SubscribedValues<T>(Subscribe<T> request, RegisterDecoder<
         [.. changes.Select(change => change with { Position = OwingReset(batch) })];
 
     // The position of the last change also covers the unreadable values that follow it.
-    private Changed<T> Message(RegisterBatch batch, bool isReset, List<Change<T>> changes, WatchPosition end)
+    private static RegisterBatch<T> Message(RegisterBatch batch, bool isReset, List<Change<T>> changes, WatchPosition end)
     {
         if (changes is [.., var last] && last.Position != end)
             changes[^1] = last with { Position = end };
-        return new Changed<T>(request.Key, batch.Revision, isReset, changes) { Position = end };
+        return new RegisterBatch<T>(batch.Revision, isReset, changes) { Position = end };
     }
 }
