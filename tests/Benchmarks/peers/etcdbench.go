@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"log"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
+	"go.etcd.io/etcd/clientv3/concurrency"
 )
 
 const (
@@ -21,15 +23,49 @@ const (
 	warmUpTotal      = 2000
 	warmUpOfEach     = 100
 	operationTimeout = 10 * time.Second
+	newAccount       = `{"Balance":1000000}`
 )
 
 type operation func(ctx context.Context, client *clientv3.Client, n int64) error
 
 func key(n int64) string { return fmt.Sprintf("k%d", n%keys) }
 
+type account struct{ Balance int64 }
+
+func accountKey(n int64) string { return fmt.Sprintf("accounts/%d", n%keys) }
+
+func openAccount(ctx context.Context, client *clientv3.Client, n int64) error {
+	_, err := client.Put(ctx, accountKey(n), newAccount)
+	return err
+}
+
+// The STM reads both accounts, commits with one transaction that compares their revisions, and begins again after a conflict.
+// The prefetch gets both accounts with one request.
+func transfer(ctx context.Context, client *clientv3.Client, _ int64) error {
+	first := rand.Int63n(keys)
+	payer, payee := accountKey(first), accountKey(first+1+rand.Int63n(keys-1))
+	_, err := concurrency.NewSTM(client, func(stm concurrency.STM) error {
+		if err := book(stm, payer, -1); err != nil {
+			return err
+		}
+		return book(stm, payee, 1)
+	}, concurrency.WithAbortContext(ctx), concurrency.WithPrefetch(payer, payee))
+	return err
+}
+
+func book(stm concurrency.STM, key string, amount int64) error {
+	var stored account
+	if err := json.Unmarshal([]byte(stm.Get(key)), &stored); err != nil {
+		return err
+	}
+	text, err := json.Marshal(account{stored.Balance + amount})
+	stm.Put(key, string(text))
+	return err
+}
+
 func main() {
 	log.SetFlags(0)
-	op := flag.String("op", "write", "operation to measure: write, txn, decide or read (linearizable)")
+	op := flag.String("op", "write", "operation to measure: write, txn, transfer, decide or read (linearizable)")
 	endpoints := flag.String("endpoints", "", "client URLs of the members, separated by commas")
 	clients := flag.Int("clients", 1, "number of clients; each one waits for an answer before its next operation")
 	connections := flag.Int("connections", 1, "number of connections that the clients share")
@@ -75,7 +111,7 @@ func main() {
 		}
 		return err
 	}
-	measured, known := map[string]operation{"write": write, "read": read, "txn": txn, "decide": decide}[*op]
+	measured, known := map[string]operation{"write": write, "read": read, "txn": txn, "transfer": transfer, "decide": decide}[*op]
 	if !known || *clients < 1 || *connections < 1 || *total < 1 {
 		log.Fatalf("etcdbench: invalid arguments: op=%s clients=%d connections=%d total=%d", *op, *clients, *connections, *total)
 	}
@@ -90,6 +126,10 @@ func main() {
 	}
 	if *op == "read" || *op == "txn" {
 		run(opened, *clients, keys, write)
+	}
+	if *op == "transfer" {
+		*size = len(newAccount)
+		run(opened, *clients, keys, openAccount)
 	}
 	warmUp := *clients * warmUpOfEach
 	if warmUp < warmUpTotal {

@@ -16,8 +16,9 @@ internal static class BenchCommand
     private const string Decide = "decide";
     private const string Lease = "lease";
     private const string Transaction = "txn";
+    private const string Transfer = "transfer";
 
-    private static readonly string[] Ops = [Write, Read, LocalRead, Decide, Lease, Transaction];
+    private static readonly string[] Ops = [Write, Read, LocalRead, Decide, Lease, Transaction, Transfer];
 
     private static readonly TimeSpan LeaseTtl = TimeSpan.FromSeconds(30);
 
@@ -56,9 +57,17 @@ internal static class BenchCommand
                     throw new UsageException($"--size: a decision has at most {PaxosExtension.MaxDecisionBytes} bytes.");
                 if (what == Transaction && (sizeBytes > IRegisterStore.MaxValueBytes / 2 || parsed.GetValue(keys) < 2))
                     throw new UsageException($"--op {Transaction} writes two registers, so it needs --keys 2 or more, and --size 512KiB or less.");
-                if (what == Transaction)
-                    DoubtfulInput.Unused(parsed, $"with --op {Transaction}, which uses one group", groups);
+                var isInOneGroup = what is Transaction or Transfer;
+                if (isInOneGroup)
+                    DoubtfulInput.Unused(parsed, $"with --op {what}, which uses one group", groups);
                 var way = parsed.GetRequiredValue(over);
+                if (what == Transfer)
+                {
+                    if (way == Http || parsed.GetValue(keys) < 2)
+                        throw new UsageException($"--op {Transfer} needs --over {Client} and --keys 2 or more.");
+                    DoubtfulInput.Unused(parsed, $"with --op {Transfer}", size);
+                    sizeBytes = TransferOperation.SizeBytes;
+                }
                 if (what == Decide && parsed.GetValue(groups) is not null)
                     throw new UsageException("--groups: only registers have groups, and --op decide uses decisions. Remove --groups.");
                 var clientCount = parsed.GetRequiredValue(clients);
@@ -88,14 +97,16 @@ internal static class BenchCommand
                 if (target is ClientTarget remote)
                     await remote.ConnectAsync(endpoints[0], ct);
                 var values = new BenchValues(sizeBytes, isStamped: watchCount > 0);
+                var prefix = what == Transfer ? "bench/accounts/" : "bench/";
                 var registers = what == Lease
                     ? new BenchKeys(BenchKeys.NewPrefix(), clientCount, parsed.GetValue(groups), groupsInCluster)
-                    : new BenchKeys("bench/", parsed.GetRequiredValue(keys), what == Transaction ? 1 : parsed.GetValue(groups), groupsInCluster);
+                    : new BenchKeys(prefix, parsed.GetRequiredValue(keys), isInOneGroup ? 1 : parsed.GetValue(groups), groupsInCluster);
                 IBenchOperation operation = what switch
                 {
                     Decide => new DecideOperation(target, values, parsed.GetValue(randomNames)),
                     Write => new WriteOperation(target, values, registers),
                     Transaction => new TransactionOperation(target, values, registers),
+                    Transfer => new TransferOperation((ClientTarget)target, registers),
                     Lease => new LeaseOperation(target, values, registers, LeaseTtl),
                     _ => new ReadOperation(target, values, registers, what == Read ? Consistency.Linearizable : Consistency.Local),
                 };

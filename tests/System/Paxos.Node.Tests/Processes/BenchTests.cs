@@ -21,6 +21,7 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
     [InlineData("decide", "http")]
     [InlineData("lease", "client")]
     [InlineData("lease", "http")]
+    [InlineData("transfer", "client")]
     public async Task Each_operation_is_done_either_way(string op, string over)
     {
         var run = await RunAsync([.. Operation(op, keys: 10), "--over", over, "--clients", "4", "--total", "40", "--json"]);
