@@ -18,9 +18,10 @@ internal static class Attempts
         // A plain transaction works under all log rules.
         var isPlain = idempotencyKey is null && !Array.Exists(steps, step => step.Command is RegisterCommand.Put { KeepsLifetime: true });
         var number = isPlain ? default(UInt128?) : BitConverter.ToUInt128(IHasContext.PlatformOf(store).UniqueBytes(NumberBytes));
+        var transaction = new RegisterTransaction { If = checks, Then = steps, Attempt = number };
         try
         {
-            return await store.TransactAsync(new() { If = checks, Then = steps, Attempt = number }, idempotencyKey, ct).ConfigureAwait(false);
+            return await store.TransactAsync(transaction, idempotencyKey, ct).ConfigureAwait(false);
         }
         catch (KeyConflictException)
         {

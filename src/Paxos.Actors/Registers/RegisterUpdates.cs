@@ -16,7 +16,7 @@ public static class RegisterUpdates
     /// <exception cref="ArgumentException">Nothing was written, because a stored property that the type lacks could be lost.</exception>
     /// <exception cref="NotAppliedException">With <see cref="NotAppliedReason.Contended"/>: all attempts have lost to other writers.</exception>
     /// <exception cref="AlreadyAppliedException">An earlier call with the idempotency key was applied.</exception>
-    /// <exception cref="OutcomeUnknownException">The last write may have been applied. Repeat only a call with an idempotency key.</exception>
+    /// <exception cref="OutcomeUnknownException">It may have been applied. Repeat only a call with an idempotency key.</exception>
     public static async Task<Versioned<T>> UpdateAsync<T>(
         this IRegister<T> register, Func<T?, T> update, RegisterOptions options = default, int maxAttempts = 20, CancellationToken ct = default)
     {
@@ -77,13 +77,13 @@ public static class RegisterUpdates
     /// changed. Otherwise it runs the function again.
     /// </summary>
     /// <param name="transact">
-    /// It may run several times, and may see values that are stale or do not fit together, so it must have no other effects. The caller gets
-    /// its result or its exception only from a run whose reads were all current at one moment of this call.
+    /// It may run several times, and may see values that are stale or do not fit together, so it must have no other effects. The caller
+    /// gets its result or its exception only from a run whose reads were all current at one moment of this call.
     /// </param>
     /// <param name="options">An idempotency key, and a fencing token for all keys that the function changes.</param>
     /// <exception cref="AlreadyAppliedException">An earlier call with the idempotency key was applied.</exception>
     /// <exception cref="ArgumentException">The keys are in several groups, or the transaction exceeds a limit.</exception>
-    /// <exception cref="NotAppliedException">With <see cref="NotAppliedReason.Contended"/>: all attempts have lost to other writers.</exception>
+    /// <exception cref="NotAppliedException">With <see cref="NotAppliedReason.Contended"/>: all attempts have lost.</exception>
     /// <exception cref="OutcomeUnknownException">The changes may have been applied. Repeat only a call with an idempotency key.</exception>
     public static async Task<T> TransactAsync<T>(
         this IRegisterStore store,
@@ -97,7 +97,8 @@ public static class RegisterUpdates
         if (options.Condition != default || options is not { Ttl: null, Session: null })
         {
             throw new ArgumentException(
-                "A transaction takes only an idempotency key and a fencing token. Pass a time to live or a session to Set.", nameof(options));
+                "A transaction takes only an idempotency key and a fencing token. Pass a time to live or a session to Set.",
+                nameof(options));
         }
         LogCalls.CheckKey(options.IdempotencyKey);
         return (await new TransactionCall<T>(store, transact, options, ct).RunAsync(maxAttempts).ConfigureAwait(false)).Result;

@@ -58,10 +58,14 @@ public sealed class TypedTransaction
         lock (gate)
         {
             var entry = EntryOf(register.Key);
-            reading = entry.Step is not null ? Task.FromResult(entry.Written) : entry.Read ??= store.ReadAsync(register.Key, consistency, ct);
+            reading = entry.Step is not null
+                ? Task.FromResult(entry.Written)
+                : entry.Read ??= store.ReadAsync(register.Key, consistency, ct);
         }
         // The codec gets a copy, because it may return that memory, which the function may change.
-        return await reading.ConfigureAwait(false) is { } item ? register.DecodeForUpdate(item with { Value = item.Value.ToArray() }) : default;
+        return await reading.ConfigureAwait(false) is { } item
+            ? register.DecodeForUpdate(item with { Value = item.Value.ToArray() })
+            : default;
     }
 
     internal void Set<T>(Register<T> register, T value, RegisterOptions options)

@@ -77,7 +77,9 @@ internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWr
             return verdict;
         }
         // Checks need no room for a key.
-        var result = AnswerOrRun(attempt == AttemptKind.Checks ? command with { IsTransient = true } : command, payload, attempt, at, effects);
+        if (attempt == AttemptKind.Checks)
+            command = command with { IsTransient = true };
+        var result = AnswerOrRun(command, payload, attempt, at, effects);
         // Only a success leaves a key behind, so the caller needs no result to know the outcome.
         if (result.Kind == ResultKind.ResultDropped)
             result = new Result(ResultKind.KeyConflict, default);

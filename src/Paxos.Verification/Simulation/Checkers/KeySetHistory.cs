@@ -39,13 +39,15 @@ internal sealed class KeySetHistory(ulong timeoutMs, bool isExact, Action<string
 
     /// <param name="era">Changes when a restored cluster may have lost writes.</param>
     /// <param name="hasRules13">True if the log takes a put that keeps the session of its key, and a renewal of several sessions.</param>
-    public KeySetOperation Begin(Random random, long nowUs, int era = 0, bool hasRules13 = false)
+    /// <param name="hasAttempts">True if the log takes a transaction that is an attempt.</param>
+    public KeySetOperation Begin(Random random, long nowUs, int era = 0, bool hasRules13 = false, bool hasAttempts = false)
     {
         // Half of the timeout allows for fast clocks.
         var untilUs = nowUs + ((long)timeoutMs * 500);
         if (sets is [.., var set] && era == lastEra && set.Count < MaxOperations && set.Count(each => each.ReturnedUs is null) < MaxUnanswered)
         {
-            set.Add(new KeySetOperation(Draw(random, hasRules13), nowUs) { KeepsUntilUs = untilUs });
+            var command = Draw(random, hasRules13);
+            set.Add(new KeySetOperation(hasAttempts ? SometimesAsAttempt(command) : command, nowUs) { KeepsUntilUs = untilUs });
             return set[^1];
         }
         var session = (ulong)sets.Count + 1;
@@ -98,6 +100,14 @@ internal sealed class KeySetHistory(ulong timeoutMs, bool isExact, Action<string
             });
         }
     }
+
+    private RegisterCommand SometimesAsAttempt(RegisterCommand command) =>
+        command is RegisterCommand.Transaction drawn && lastValue % 2 == 0 && !drawn.Then.Any(step => step is RegisterCommand.Get)
+            ? new RegisterCommand.Transaction(drawn.If, new([.. drawn.Then.Select(Keeping)]), default) { Attempt = 1 }
+            : command;
+
+    private static RegisterCommand Keeping(RegisterCommand step) =>
+        step is RegisterCommand.Put put ? put with { KeepsLifetime = true } : step;
 
     private string PrefixOf(int number) => $"set/{lastEra}/{number}/";
 

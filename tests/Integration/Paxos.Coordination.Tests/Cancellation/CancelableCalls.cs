@@ -53,6 +53,9 @@ internal static class CancelableCalls
         // The second update waits for its turn.
         new("RegisterUpdates.UpdateAsync", (app, ct) => app.Paxos.Register<int>("count").UpdateAsync(count => count + 1, ct: ct)),
         new("RegisterUpdates.UpdateAsync", (app, ct) => app.Paxos.Register<int>("count").UpdateAsync(count => count + 2, ct: ct)),
+        new("RegisterUpdates.TransactAsync", (app, ct) => app.Store.TransactAsync(tx => tx.GetAsync<int>("sum"), ct: ct)),
+        new("RegisterUpdates.TransactAsync", (app, ct) =>
+            app.Store.TransactAsync(async tx => tx.Set("sum", await tx.GetAsync<int>("sum") + 1), ct: ct)),
         new("RegisterStoreExtensions.OpenViewAsync", (app, ct) => app.KeepAsync(app.Store.OpenViewAsync<string>("view/", ct: ct))),
         new("RegisterView.WaitUntilAsync", (app, ct) => app.View.WaitUntilAsync(_ => false, ct)) { Waits = true },
 
