@@ -129,8 +129,11 @@ public sealed class PaxosSetup : Setup
         ICodec<TCommand>? commands = null,
         ICodec<TResult>? results = null)
     {
-        if (create().DataProblem is { } problem)
-            throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(create));
+        using (new MachineReading())
+        {
+            if (create().DataProblem is { } problem)
+                throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(create));
+        }
         return WithMachine<TCommand, TResult>(name, create, commands, results);
     }
 

@@ -62,7 +62,7 @@ public sealed class KeyConflictException(string message) : PaxosException(messag
 
 /// <summary>
 /// An update or a transaction with this idempotency key was applied before, and is not applied again. The log does not keep the result of
-/// its function. Keys are remembered for <c>paxos.log.idempotency-keep</c>.
+/// its function. Keys are remembered for <c>paxos.log.idempotency-keep</c>. Any other write with the same key has this effect too.
 /// </summary>
 public sealed class AlreadyAppliedException(string message) : PaxosException(message);
 

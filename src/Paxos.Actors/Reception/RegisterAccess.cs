@@ -22,6 +22,9 @@ internal static class RegisterAccess
         {
             // Both branches are checked, so that the permission does not depend on the data.
             case RegisterCommand.Transaction transaction:
+                // Otherwise a transaction without keys would pass no check.
+                if (user is { Read.Count: 0, Write.Count: 0, Admin.Count: 0 } && transaction is { If: [], Then: [], Else: [] })
+                    CallerCheck.Demand(user, Access.Read, "", isPrefix: true);
                 foreach (var comparison in transaction.If)
                     CallerCheck.Demand(user, Access.Read, comparison.Key, isPrefix: false);
                 foreach (var step in transaction.Steps)

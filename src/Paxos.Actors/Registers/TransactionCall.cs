@@ -49,7 +49,12 @@ internal sealed class TransactionCall<T>(
     }
 
     // A function may throw before it returns a task.
-    private async Task<T> RunFunctionAsync(TypedTransaction transaction) => await transact(transaction).ConfigureAwait(false);
+    private async Task<T> RunFunctionAsync(TypedTransaction transaction)
+    {
+        var result = await transact(transaction).ConfigureAwait(false);
+        transaction.ThrowIfReading();
+        return result;
+    }
 
     private async Task<bool> HoldAsync(RegisterCheck[] checks, Consistency consistency)
     {
@@ -62,6 +67,12 @@ internal sealed class TransactionCall<T>(
         catch (ArgumentException) when (consistency == Consistency.Local)
         {
             return false;
+        }
+        // No group can confirm these reads, but an earlier call may have been applied.
+        catch (ArgumentException)
+        {
+            await Attempts.HoldAsync(store, [], options.IdempotencyKey, ct).ConfigureAwait(false);
+            throw;
         }
     }
 }

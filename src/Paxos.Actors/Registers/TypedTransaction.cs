@@ -15,6 +15,7 @@ public sealed class TypedTransaction
     private readonly Consistency consistency;
     private readonly ulong? fencingToken;
     private readonly CancellationToken ct;
+    private int readsInProgress;
     private bool hasEnded;
 
     internal TypedTransaction(IRegisterStore store, Consistency consistency, ulong? fencingToken, CancellationToken ct) =>
@@ -36,6 +37,7 @@ public sealed class TypedTransaction
     /// <param name="session">Another session, as in <see cref="RegisterOptions.Session"/>.</param>
     /// <param name="codec">Null: the default codec of registers.</param>
     /// <exception cref="ArgumentException">A stored property that the type lacks could be lost.</exception>
+    /// <exception cref="InvalidOperationException">Two reads got the same value, and the key was set for one of them already.</exception>
     public void Set<T>(string key, T value, TimeSpan? ttl = null, ulong? session = null, ICodec<T>? codec = null) =>
         Set(RegisterOf(key, codec), value, new RegisterOptions { Ttl = ttl, Session = session, FencingToken = fencingToken });
 
@@ -48,7 +50,7 @@ public sealed class TypedTransaction
         lock (gate)
         {
             var entry = EntryOf(key);
-            (entry.Step, entry.Written, entry.WasDeleted) = (step, null, true);
+            (entry.Step, entry.Written, entry.WasDeleted, entry.IsContested, entry.Readers) = (step, null, true, false, 0);
         }
     }
 
@@ -61,26 +63,58 @@ public sealed class TypedTransaction
             reading = entry.Step is not null
                 ? Task.FromResult(entry.Written)
                 : entry.Read ??= store.ReadAsync(register.Key, consistency, ct);
+            entry.HasReadOwnWrite |= entry.Step is not null;
+            entry.Readers++;
+            readsInProgress++;
         }
-        // The codec gets a copy, because it may return that memory, which the function may change.
-        return await reading.ConfigureAwait(false) is { } item
-            ? register.DecodeForUpdate(item with { Value = item.Value.ToArray() })
-            : default;
+        try
+        {
+            // The codec gets a copy, because it may return that memory, which the function may change.
+            return await reading.ConfigureAwait(false) is { } item
+                ? register.DecodeForUpdate(item with { Value = item.Value.ToArray() })
+                : default;
+        }
+        finally
+        {
+            lock (gate)
+                readsInProgress--;
+        }
     }
 
     internal void Set<T>(Register<T> register, T value, RegisterOptions options)
     {
+        if (value is Task)
+            throw new ArgumentException($"The value for '{register.Key}' is a task. Await it, and set its result.", nameof(value));
         lock (gate)
         {
             var entry = EntryOf(register.Key);
             if (entry.Read is { IsCompleted: false })
                 throw new InvalidOperationException($"The read of '{register.Key}' is still in progress. Await GetAsync before Set.");
+            if (entry is { IsContested: true, Readers: 0 })
+            {
+                throw new InvalidOperationException(
+                    $"The function has read '{register.Key}' twice, and sets it twice, so the first change would be lost. "
+                    + "Read the key again after the first Set.");
+            }
             var old = entry.WasDeleted ? null : entry.Stored;
-            var bytes = register.EncodeUpdate(old, value).ToArray();
+            var own = entry.HasReadOwnWrite ? entry.Written : null;
+            options = options with { Ttl = options.Ttl ?? own?.Ttl, Session = options.Session ?? own?.Session };
+            var bytes = register.EncodeUpdate(own ?? old, value).ToArray();
             // The version that was read vouches for the deadline and the session too, because only a put changes them.
             var keepsLifetime = (old?.Ttl is not null && options.Ttl is null) || (old?.Session is not null && options.Session is null);
             entry.Step = new RegisterStep(options.ToStep(register.Key, bytes, keepsLifetime));
-            entry.Written = new RegisterItem(register.Key, old?.Version ?? 0, bytes);
+            entry.Written = new RegisterItem(register.Key, old?.Version ?? 0, bytes) { Ttl = options.Ttl, Session = options.Session };
+            (entry.IsContested, entry.Readers) = (entry.Readers > 1, 0);
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">Code that waits for a read would make its changes after the commit.</exception>
+    internal void ThrowIfReading()
+    {
+        lock (gate)
+        {
+            if (readsInProgress > 0)
+                throw new InvalidOperationException("The transaction's function has returned during a read. Await all its work.");
         }
     }
 
@@ -129,5 +163,13 @@ public sealed class TypedTransaction
         public RegisterItem? Written { get; set; }
 
         public bool WasDeleted { get; set; }
+
+        public bool HasReadOwnWrite { get; set; }
+
+        /// <summary>The number of reads since the last change.</summary>
+        public int Readers { get; set; }
+
+        /// <summary>Whether several reads have got the value that the last <c>Set</c> has replaced.</summary>
+        public bool IsContested { get; set; }
     }
 }

@@ -87,7 +87,7 @@ internal sealed class MachineSetup<TCommand, TResult>(
         var gate = ShapeGate<TCommand>.Of(Name, shapes, commands);
         // Each replica of this process has the version that its heartbeats have announced, even if the app's configuration changes.
         IStateMachine NewAnnounced() =>
-            new MachineAdapter<TCommand, TResult>(create(), commands, results, warnings) { NewestVersion = newest, Shapes = gate };
+            new MachineAdapter<TCommand, TResult>(Create(), commands, results, warnings) { NewestVersion = newest, Shapes = gate };
         var group = new LogGroup(new GroupId(Name), NewAnnounced, settings, rules.Settings)
         {
             AppMachine = rules.Machine.IsBuiltIn ? null : rules.Machine.GetType(),
@@ -110,5 +110,12 @@ internal sealed class MachineSetup<TCommand, TResult>(
         return ShapeRecord.Of(machine.NewestVersion, ShapeBuilder.Of(commands), machine.Machine.StateShape);
     }
 
-    private MachineAdapter<TCommand, TResult> NewMachine() => new(create(), commands, results);
+    private MachineAdapter<TCommand, TResult> NewMachine() => new(Create(), commands, results);
+
+    // A constructor may decode the initial state.
+    private StateMachine<TCommand, TResult> Create()
+    {
+        using var reading = new MachineReading();
+        return create();
+    }
 }

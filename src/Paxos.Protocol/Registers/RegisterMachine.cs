@@ -49,9 +49,9 @@ internal sealed class RegisterMachine(Action<SessionKey>? onSessionKey = null) :
             throw new FormatException(RegisterCommandFormat.NoSuchCommand);
         var decoded = RegisterCommand.Decode(command);
         if (decoded is RegisterCommand.Put { KeepsLifetime: true } && !context.Rules.PutsKeepLifetimes)
-            throw new FormatException("no such command");
+            throw new FormatException(RegisterCommandFormat.NoSuchCommand);
         if (decoded is RegisterCommand.RenewSessions && !context.Rules.SessionsRenewTogether)
-            throw new FormatException("no such command");
+            throw new FormatException(RegisterCommandFormat.NoSuchCommand);
         output.Result(state.Refuse(decoded, decoded.User)?.Encode() ?? decoded switch
         {
             RegisterCommand.Transaction transaction => Transact(transaction, context.TimeMs, output),

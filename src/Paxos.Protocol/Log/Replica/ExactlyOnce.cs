@@ -32,7 +32,7 @@ internal readonly record struct CommandPlace(ulong Slot, ulong TimeMs, ulong Wal
 /// <remarks>
 /// The checks run in this order, and the first answer counts. Stored logs depend on the order.
 /// <list type="number">
-/// <item>The command is an attempt (<see cref="AttemptKind"/>), of which a copy has not succeeded.</item>
+/// <item>The command is an attempt (<see cref="AttemptKind"/>), and an earlier copy has failed.</item>
 /// <item>The command's session, or else its idempotency key, knows a copy.</item>
 /// <item>A command with a key is in a late batch, so the log may have forgotten its result.</item>
 /// <item>The client's own number for the write knows a copy, which may have come through another member.</item>

@@ -43,6 +43,53 @@ public sealed class TypedTransactionsSpec
         Assert.Throws<InvalidOperationException>(() => escaped!.Set("late", 1));
     });
 
+    [Fact]
+    public Task A_change_of_an_own_write_keeps_its_lifetime_and_properties() => RunAsync("a", "", async store =>
+    {
+        await using var session = await store.OpenSessionAsync(Minute);
+
+        await store.TransactAsync(async tx =>
+        {
+            tx.Set("x", """{"Count":1,"More":1}""", Minute, session.Id);
+            tx.Set("x", new Counter((await tx.GetAsync<Counter>("x"))!.Count + 1));
+        });
+
+        var item = (await store.ReadAsync("x"))!;
+        Assert.Equal("""{"Count":2,"More":1}""", (await store.Register<string>("x").ReadAsync())!.Value);
+        Assert.Equal((true, session.Id), (item.Ttl is not null, item.Session));
+    });
+
+    [Fact]
+    public Task A_function_that_would_lose_one_of_its_changes_is_refused() => RunAsync("app", "", async store =>
+    {
+        (string Cause, Func<TypedTransaction, Task> Function)[] mistakes =
+        [
+            ("during a read", async tx =>
+            {
+                await AddAsync(tx, "x");
+                _ = AddAsync(tx, "y");
+            }),
+            ("sets it twice", async tx =>
+            {
+                var (from, to) = (await tx.GetAsync<int>("x"), await tx.GetAsync<int>("x"));
+                tx.Set("x", from - 1);
+                tx.Set("x", to + 1);
+            }),
+            ("sets it twice", tx => Task.WhenAll(AddAsync(tx, "x"), AddAsync(tx, "x"))),
+            ("is a task", async tx => tx.Set("x", Task.FromResult(await tx.GetAsync<int>("y")))),
+        ];
+
+        foreach (var (cause, function) in mistakes)
+        {
+            var failure = await Assert.ThrowsAnyAsync<SystemException>(() => store.TransactAsync(function));
+            Assert.Contains(cause, failure.Message, StringComparison.Ordinal);
+        }
+
+        Assert.Empty((await store.RangeAsync("")).Items);
+
+        static async Task AddAsync(TypedTransaction tx, string key) => tx.Set(key, await tx.GetAsync<int>(key) + 1);
+    });
+
     [Theory]
     [InlineData("returns")]
     [InlineData("throws")]
@@ -101,6 +148,7 @@ public sealed class TypedTransactionsSpec
                 () => IncrementAsync(store, Once),
                 () => register.UpdateAsync(old => old + 1, Once),
                 () => store.TransactAsync(tx => tx.GetAsync<int>("x"), Once),
+                () => store.TransactAsync(tx => Task.WhenAll(Enumerable.Range(0, 20).Select(key => tx.GetAsync<int>($"{key}"))), Once),
                 () => store.Register<byte[]>("x").UpdateAsync(_ => new byte[IRegisterStore.MaxValueBytes + 1], Once),
             ];
             foreach (var call in failing)
@@ -216,7 +264,13 @@ public sealed class TypedTransactionsSpec
         var restricted = new ReplicatedRegisters(store.Calls, command => RegisterAccess.Authorize(user, command));
 
         Assert.Equal(0, await restricted.TransactAsync(tx => tx.GetAsync<int>("x"), Once));
-        Func<Task>[] forbidden = [() => IncrementAsync(restricted, Once), () => restricted.TransactAsync(tx => tx.GetAsync<int>("y"))];
+        var nobody = new ReplicatedRegisters(store.Calls, command => RegisterAccess.Authorize(new User { Name = "bob" }, command));
+        Func<Task>[] forbidden =
+        [
+            () => IncrementAsync(restricted, Once),
+            () => restricted.TransactAsync(tx => tx.GetAsync<int>("y")),
+            () => nobody.TransactAsync(_ => Task.CompletedTask, Once),
+        ];
         foreach (var call in forbidden)
             Assert.Equal(NotAppliedReason.Forbidden, (await Assert.ThrowsAsync<NotAppliedException>(call)).Reason);
     });
