@@ -30,10 +30,14 @@ public sealed class CallFailureTests
         }
     }
 
-    // Two of these are about members and settings. A stale token travels as the result of its command.
+    // Two of these are about members and settings. A stale token travels as the result of its command, and an attempt that was applied
+    // before as a conflict of its key.
     [Fact]
     public void Every_exception_that_a_call_may_throw_is_tried() => Assert.Equal(
-        [typeof(MembershipRefusedException), typeof(PaxosConfigurationException), typeof(StaleFencingTokenException)],
+        [
+            typeof(AlreadyAppliedException), typeof(MembershipRefusedException), typeof(PaxosConfigurationException),
+            typeof(StaleFencingTokenException),
+        ],
         typeof(PaxosException).Assembly.GetTypes()
             .Where(type => type.IsSubclassOf(typeof(PaxosException)))
             .Except(Told.Select(failure => failure.GetType()))
