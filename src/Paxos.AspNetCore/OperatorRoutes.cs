@@ -21,7 +21,9 @@ internal sealed class OperatorRoutes
 
     public static bool Includes(Endpoint endpoint) => IsHealthCheck(endpoint) || endpoint.Metadata.GetMetadata<PolicyGuard>() is not null;
 
-    public static bool IsHealthCheck(Endpoint endpoint) => endpoint.RequestDelegate?.Target is HealthCheckMiddleware;
+    // A filter replaces the delegate, but keeps the name that MapHealthChecks gives. The app may replace that name instead.
+    public static bool IsHealthCheck(Endpoint endpoint) =>
+        endpoint.RequestDelegate?.Target is HealthCheckMiddleware || endpoint.DisplayName == "Health checks";
 
     /// <summary>Matches the longest suffix of the path, because <c>UsePathBase</c> has not run. Null: the path is the app's.</summary>
     public Match? Find(PathString path)

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.AspNetCore.Http;
 
@@ -32,6 +33,7 @@ public static class PaxosEndpoints
         {
             Cluster = () => paxos.NodeOrNull?.Settings.Cluster,
             WhyRestartIsNeeded = () => paxos.NodeOrNull?.WhyRestartIsNeeded,
+            WhyAppWaits = () => app.ServiceProvider.GetService<IAppWait>()?.Missing,
         }.Map(routes);
         new MemberRoutes(() => paxos.Node.Members, () => paxos.Node.Status, AuditOf(paxos)).Map(routes);
         new AcceptResultsRoute((machine, ct) => paxos.Node.AcceptResultsAsync(machine, ct), AuditOf(paxos)).Map(routes);
@@ -82,7 +84,9 @@ public static class PaxosEndpoints
         ArgumentException.ThrowIfNullOrWhiteSpace(policy);
         if (app.ServiceProvider.GetService<IServiceProviderIsService>()?.IsService(typeof(IPolicyEvaluator)) == false)
             throw new InvalidOperationException($"{method} needs the policy '{policy}'. Add it with AddAuthorizationBuilder.");
-        app.ServiceProvider.GetService<IOptions<OutputCacheOptions>>()?.Value.AddBasePolicy(new NeverCached());
+        // Otherwise the RequestGate adds the policy.
+        if (app.ServiceProvider.GetService<IAppWait>() is null)
+            app.ServiceProvider.GetService<IOptions<OutputCacheOptions>>()?.Value.AddBasePolicy(new NeverCached());
         return app.MapGroup(Prefix).ExcludeFromDescription();
     }
 

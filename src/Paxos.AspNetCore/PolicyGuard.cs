@@ -39,6 +39,8 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
     private async Task ServeAsync(HttpContext context, RequestDelegate route)
     {
         Responses.Protect(context);
+        // A cache before the router sees no metadata, and a later base policy of the app may have turned it on again.
+        context.Features.Get<IOutputCacheFeature>()?.Context.AllowCacheStorage = false;
         if (!context.Items.Remove(this) && await RefuseAsync(context) is { } refusal)
         {
             await refusal.WriteAsync(context);

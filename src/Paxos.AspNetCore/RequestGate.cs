@@ -4,8 +4,10 @@ using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Builder;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Paxos.Actors.Platforms;
 using Paxos.AspNetCore.Http;
 
@@ -16,7 +18,7 @@ namespace Paxos.AspNetCore;
 /// Meanwhile, the app's code runs under a <see cref="DefaultsBan"/>. If its middleware needs the registers, a minimal pipeline serves the
 /// health checks. That pipeline serves the routes of Paxos only to local callers, because the middleware may filter addresses.
 /// </remarks>
-internal sealed partial class RequestGate : IRequestGate, IStartupFilter
+internal sealed partial class RequestGate : IRequestGate, IStartupFilter, IPostConfigureOptions<OutputCacheOptions>
 {
     private const string Waits = "The app waits for its configuration.";
     private const string UseLocalCli = "Its middleware needs that configuration, so run the CLI on the app's machine, against 127.0.0.1.";
@@ -29,6 +31,11 @@ internal sealed partial class RequestGate : IRequestGate, IStartupFilter
     private volatile bool isOpen;
 
     public Type ServiceType => typeof(IStartupFilter);
+
+    public Type LaterServiceType => typeof(IPostConfigureOptions<OutputCacheOptions>);
+
+    // If these options read registers, the middleware gets another object than the one that exists when the routes are mapped.
+    public void PostConfigure(string? name, OutputCacheOptions options) => options.AddBasePolicy(new NeverCached());
 
     // The service is internal, and the only hosted service of its assembly.
     public bool IsServer(Type? hostedService) => hostedService?.Assembly == typeof(ApplicationBuilderFactory).Assembly;

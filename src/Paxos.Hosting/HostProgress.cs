@@ -1,6 +1,7 @@
 using System.Reflection;
 using Akka.Hosting;
 using Microsoft.Extensions.Hosting;
+using Paxos.Hosting.AppConfiguration;
 
 namespace Paxos.Hosting;
 

@@ -8,7 +8,8 @@ using Paxos.Coordination;
 namespace Paxos.Hosting;
 
 /// <param name="Service">Implements <see cref="ILeaderService"/>.</param>
-internal sealed record LeaderJob(string Election, Type Service);
+/// <param name="Value">Null: the name of the process.</param>
+internal sealed record LeaderJob(string Election, Type Service, LockOptions Options, string? Value);
 
 /// <summary>Campaigns in one election until the host stops, and runs the service in each term that it wins.</summary>
 /// <remarks>
@@ -36,7 +37,7 @@ internal sealed partial class LeaderCandidate(LeaderJob job, IServiceProvider se
     {
         if (stopping.IsCancellationRequested)
             return;
-        var election = services.GetRequiredService<ICoordination>().Election(job.Election);
+        var election = services.GetRequiredService<ICoordination>().Election(job.Election, job.Options);
         campaign = Platform.Time.Detached(() => Task.Run(() => CampaignAsync(election)));
     }
 
@@ -60,7 +61,7 @@ internal sealed partial class LeaderCandidate(LeaderJob job, IServiceProvider se
         {
             try
             {
-                await LeadAsync(await election.CampaignAsync(Platform.ProcessName, stopping.Token).ConfigureAwait(false))
+                await LeadAsync(await election.CampaignAsync(job.Value ?? Platform.ProcessName, stopping.Token).ConfigureAwait(false))
                     .ConfigureAwait(false);
             }
             // A campaign waits through an outage, but fails without a permission, beyond the quota, or on a failed node.

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Paxos.Coordination;
 
 namespace Paxos.Hosting;
 
@@ -10,22 +11,27 @@ internal sealed class LeaderCandidates(IEnumerable<LeaderJob> jobs, IServiceProv
 {
     private readonly List<LeaderCandidate> candidates = [.. jobs.Select(job => new LeaderCandidate(job, services))];
 
-    public static IServiceCollection Add<T>(IServiceCollection services, string election)
+    public static IServiceCollection Add<T>(IServiceCollection services, string election, LockOptions options, string? value)
         where T : class, ILeaderService
     {
         ArgumentNullException.ThrowIfNull(election);
+        var job = new LeaderJob(election, typeof(T), options, value);
         var earlier = services
             .Where(service => service.ServiceType == typeof(LeaderJob))
             .Select(service => (LeaderJob)service.ImplementationInstance!)
-            .FirstOrDefault(job => job.Election == election);
+            .FirstOrDefault(other => other.Election == election);
         if (earlier is null)
         {
-            services.AddSingleton(new LeaderJob(election, typeof(T)));
+            services.AddSingleton(job);
         }
         else if (earlier.Service != typeof(T))
         {
             throw new ArgumentException(
                 $"{earlier.Service.Name} already has the election '{election}'. Give {typeof(T).Name} another one.", nameof(election));
+        }
+        else if (earlier != job)
+        {
+            throw new ArgumentException($"An earlier call has given the election '{election}' another timeout or value.", nameof(election));
         }
         services.TryAddScoped<T>();
         return services.AddHostedService<LeaderCandidates>();

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
@@ -6,48 +5,43 @@ using Paxos.Actors.Settings;
 namespace Paxos.Hosting;
 
 /// <summary>
-/// Binds a list that a configuration has as one text with commas. .NET merges the items of all its sources by their keys, so only a text
-/// can replace the list of an earlier source.
+/// Binds a list of addresses from the last source that has it, as items or as one text with commas. .NET merges the items of all sources by
+/// their keys, so the list of a developer would keep addresses of production.
 /// </summary>
 internal static class ListText
 {
     public static bool Fits(Type type) => type == typeof(IList<string>) || type == typeof(IDictionary<string, string>);
 
-    /// <summary>Sets each list of the options for which a source has a text.</summary>
+    /// <summary>Sets each list of the options that a source has.</summary>
     /// <exception cref="PaxosConfigurationException">The message names the key.</exception>
     public static void Bind<T>(IConfiguration section, T options)
     {
         foreach (var property in typeof(T).GetProperties().Where(property => Fits(property.PropertyType)))
         {
             var entry = section.GetSection(property.Name);
-            if (entry.Value is not { } text || (text is "" && !entry.GetChildren().Any()))
+            var (text, items) = LastOf(entry, section);
+            if (!string.IsNullOrEmpty(text) && items.Count > 0)
+                throw Wrong(entry, "is both a text and a list, and it is not clear which one is the later. Use one form everywhere");
+            if (text is null or "" && !entry.GetChildren().Any())
                 continue;
-            var later = ItemsAfterText(entry, section as IConfigurationRoot ?? RootOf(entry));
             if (property.PropertyType == typeof(IList<string>))
-                property.SetValue(options, (later.Count > 0 ? later.Select(item => item.Value ?? "") : SettingReader.Split(text)).ToList());
+                property.SetValue(options, (items.Count > 0 ? items.Select(item => item.Value ?? "") : SettingReader.Split(text ?? "")).ToList());
             else
-                property.SetValue(options, later.Count > 0 ? later.ToDictionary(item => item.Key, item => item.Value) : Named(entry, text));
+                property.SetValue(options, items.Count > 0 ? items.ToDictionary(item => item.Key, item => item.Value) : Named(entry, text ?? ""));
         }
     }
 
-    // The later source wins, whichever form it uses.
-    private static List<IConfigurationSection> ItemsAfterText(IConfigurationSection entry, IConfigurationRoot? root)
+    private static (string? Text, List<IConfigurationSection> Items) LastOf(IConfigurationSection entry, IConfiguration section)
     {
         var items = entry.GetChildren().ToList();
-        if (items.Count == 0)
-            return items;
-        var sources = root?.Providers.ToList() ?? [];
-        var last = sources.FindLastIndex(source => source.TryGet(entry.Path, out _));
-        if (last < 0 || sources[last].GetChildKeys([], entry.Path).Any())
-            throw Wrong(entry, "is both a text and a list, and it is not clear which one is the later. Use one form everywhere");
-        var keys = sources.Skip(last + 1).SelectMany(source => source.GetChildKeys([], entry.Path)).ToList();
-        return items.FindAll(item => keys.Contains(item.Key, StringComparer.OrdinalIgnoreCase));
+        foreach (var source in ConfigurationSources.Of(section).Reverse())
+        {
+            var keys = source.GetChildKeys([], entry.Path).ToHashSet(StringComparer.OrdinalIgnoreCase);
+            if ((source.TryGet(entry.Path, out var text) && text is not null) || keys.Count > 0)
+                return (text, items.FindAll(item => keys.Contains(item.Key)));
+        }
+        return (entry.Value, items);
     }
-
-#pragma warning disable RS0030 // A section has no public way to its sources.
-    private static IConfigurationRoot? RootOf(IConfigurationSection entry) =>
-        entry.GetType().GetField("_root", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(entry) as IConfigurationRoot;
-#pragma warning restore RS0030
 
     private static Dictionary<string, string?> Named(IConfigurationSection entry, string text)
     {

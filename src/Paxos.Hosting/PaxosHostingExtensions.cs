@@ -15,6 +15,7 @@ using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Coordination;
+using Paxos.Hosting.AppConfiguration;
 using Paxos.Remoting;
 using Paxos.Remoting.Sockets;
 
@@ -191,9 +192,12 @@ public static class PaxosHostingExtensions
     /// </summary>
     /// <remarks>A repeated call has no effect. A class with two elections runs once for each.</remarks>
     /// <param name="election">The name of the election, which is the same in all processes.</param>
-    /// <exception cref="ArgumentException">Another class has this election, so one of the two would never run.</exception>
-    public static IServiceCollection AddLeaderService<T>(this IServiceCollection services, string election)
-        where T : class, ILeaderService => LeaderCandidates.Add<T>(services, election).AddPaxos();
+    /// <param name="options">The time after which another process takes over from a dead leader. Null: 15 s.</param>
+    /// <param name="value">Names this process while it leads, as in <see cref="IElection.CampaignAsync"/>. Null: <c>HOST/PID</c>.</param>
+    /// <exception cref="ArgumentException">Another class has this election, or an earlier call has given it other arguments.</exception>
+    public static IServiceCollection AddLeaderService<T>(
+        this IServiceCollection services, string election, LockOptions? options = null, string? value = null)
+        where T : class, ILeaderService => LeaderCandidates.Add<T>(services, election, options ?? new(), value).AddPaxos();
 
     /// <summary>
     /// Makes the registers with a prefix a source of the app's configuration, which follows their changes. A register has one value or a
@@ -201,8 +205,9 @@ public static class PaxosHostingExtensions
     /// <c>WithPaxosClient</c>.
     /// </summary>
     /// <remarks>
-    /// The app's hosted services and actors are created after the first load. Until then, a web app answers 503, except on the routes of
-    /// <c>MapHealthChecks</c>, <c>MapPaxosAdmin</c> and <c>MapPaxosData</c>, and the health check <c>paxos.configuration</c> fails.
+    /// The app's hosted services and actors are created when each register has a good value. Until then, a web app answers 503, except on
+    /// the routes of <c>MapHealthChecks</c>, <c>MapPaxosAdmin</c> and <c>MapPaxosData</c>, and the health check <c>paxos.configuration</c>
+    /// fails. Later, a register that does not parse or bind keeps its last good value.
     /// </remarks>
     /// <param name="section">The section that gets the values. Null: the root, in which registers cannot set <c>Paxos</c>.</param>
     /// <exception cref="ArgumentException">The section is <c>Paxos</c>, or lies in it.</exception>
@@ -210,7 +215,7 @@ public static class PaxosHostingExtensions
     public static IHostApplicationBuilder AddPaxosConfiguration(this IHostApplicationBuilder builder, string prefix, string? section = null)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        FirstLoad.Add(builder, new RegisterConfiguration(prefix, section));
+        FirstLoad.Add(builder, prefix, section);
         return builder;
     }
 

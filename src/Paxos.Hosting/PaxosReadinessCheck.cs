@@ -23,7 +23,7 @@ internal sealed class PaxosReadinessCheck : IAkkaHealthCheck
         var paxos = PaxosByRole.CallerIn(context.ActorSystem);
         if (paxos is null)
             return new HealthCheckResult(context.Registration.FailureStatus, "This app has no Paxos. Call WithPaxos or WithPaxosClient.");
-        if (DependencyResolver.For(context.ActorSystem).Resolver.GetService<FirstLoad>()?.Missing is { } missing)
+        if (DependencyResolver.For(context.ActorSystem).Resolver.GetService<IAppWait>()?.Missing is { } missing)
             return new HealthCheckResult(context.Registration.FailureStatus, missing);
         var time = (paxos as PaxosExtension)?.Settings.Time ?? Platform.Of(context.ActorSystem).Time;
         using var limit = new CancellationTokenSource(Patience, time);

@@ -27,8 +27,23 @@ internal static partial class StrictBinder
             throw new PaxosConfigurationException(e.Message, e);
         }
         ListText.Bind(section, options);
+        if (options is PaxosOptions { Init: true })
+            RefuseInitOfFile(section);
         configure?.Invoke(options);
         return options;
+    }
+
+    private static void RefuseInitOfFile(IConfiguration section)
+    {
+        var entry = section.GetSection(nameof(PaxosOptions.Init));
+        foreach (var file in ConfigurationSources.Of(section).OfType<FileConfigurationProvider>())
+        {
+            if (file.TryGet(entry.Path, out var text) && bool.TryParse(text, out var isOn) && isOn)
+            {
+                throw Wrong(entry, $"is in the file {file.Source.Path}, so it would found an empty cluster whenever the volumes are missing. "
+                    + $"Remove it. Run 'paxos init' once, or pass --{entry.Path}=true to one start");
+            }
+        }
     }
 
     private static void CheckKeys(IConfiguration section, Type options)

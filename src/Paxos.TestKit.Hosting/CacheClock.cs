@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
 namespace Paxos.TestKit.Hosting;
@@ -9,12 +10,23 @@ namespace Paxos.TestKit.Hosting;
 [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
 internal class CacheClock : DispatchProxy
 {
+    private const string Package = "Microsoft.Extensions.Caching.Memory";
+
     private TimeProvider time = null!;
+
+    public static void AddTo(IServiceCollection services)
+    {
+        foreach (var name in (string[])["MemoryCacheOptions", "MemoryDistributedCacheOptions"])
+        {
+            if (Type.GetType($"{Package}.{name}, {Package}") is { } options)
+                services.AddSingleton(typeof(IPostConfigureOptions<>).MakeGenericType(options), typeof(ForOptions<>).MakeGenericType(options));
+        }
+    }
 
     /// <summary>Sets the clock if these are the options of a cache, and the app has set none.</summary>
     public static void Set(object options, TimeProvider time)
     {
-        if (options.GetType() is not { Namespace: "Microsoft.Extensions.Caching.Memory" } type
+        if (options.GetType() is not { Namespace: Package } type
             || type.GetProperty("Clock") is not { } property || property.GetValue(options) is not null)
         {
             return;

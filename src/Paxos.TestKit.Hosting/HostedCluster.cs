@@ -8,6 +8,7 @@ namespace Paxos.TestKit.Hosting;
 public static class HostedCluster
 {
     /// <summary>Starts the app on the nodes "a", "b", "c" and so on, and waits until they are ready and their services run.</summary>
+    /// <remarks>It also returns if the app waits for registers of its configuration. Write them, and then await <c>ReadyAsync</c>.</remarks>
     /// <param name="configure">
     /// Registers the app's services, with <c>AddAkka</c> and <c>WithPaxos</c>, and then any fakes. It is called for each start of a node,
     /// whose name is in the configuration as <c>Paxos:Node</c>. The kit replaces the <see cref="TimeProvider"/>, and the app's settings for
@@ -30,18 +31,18 @@ public static class HostedCluster
         });
         foreach (var node in cluster.Names)
             cluster.Start(node);
-        await cluster.ReadyAsync().ConfigureAwait(false);
+        await cluster.ReadyAsync(except: null, within: null, IsSettled).ConfigureAwait(false);
         return cluster;
     }
 
     /// <summary>Starts an app with <c>WithPaxosClient</c> on another machine. After a crash, <c>StartApp(name)</c> restarts it.</summary>
-    /// <returns>Its services, when its hosted services run.</returns>
+    /// <returns>Its services, when its hosted services run, or when it waits for a write to its configuration.</returns>
     public static async Task<IServiceProvider> StartAppAsync(
         this SimulatedCluster cluster, string name, Action<IHostApplicationBuilder> configure)
     {
         cluster.Add(name, hasDisk: false).NewApp = () => new VirtualHost(configure);
         cluster.StartApp(name);
-        await cluster.UntilAsync(() => cluster.Running(name).App!.HasStarted, $"the services of {name} have started").ConfigureAwait(false);
+        await cluster.UntilAsync(() => IsSettled(cluster.Running(name).App!), $"the services of {name} have started").ConfigureAwait(false);
         if (cluster.Remoting?.Takeover > TimeSpan.Zero)
             await cluster.UntilAsync(() => cluster.Remoting.AreUp([cluster.System(name)]), $"{name} is up").ConfigureAwait(false);
         return cluster.ServicesOf(name);
@@ -64,4 +65,6 @@ public static class HostedCluster
     public static IServiceProvider ServicesOf(this SimulatedCluster cluster, string name) =>
         (cluster.Running(name).App as VirtualHost)?.Services
         ?? throw new ArgumentException($"'{name}' has no services. Start it with {nameof(HostedCluster)}.", nameof(name));
+
+    private static bool IsSettled(IVirtualApp app) => app.HasStarted || app.NeedsWrite;
 }

@@ -5,7 +5,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
 using Paxos.TestKit.Runtime;
 
@@ -27,6 +27,8 @@ internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure, Act
 
     public bool HasStarted { get; private set; }
 
+    public bool NeedsWrite => !HasStarted && Services.GetService<IAppWait>()?.NeedsWrite == true;
+
     public ActorSystem Start(VirtualSystem owner, Config settings, ITransport transport)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -34,7 +36,7 @@ internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure, Act
             [owner.Disk is null ? new("Paxos:System", settings.GetString("paxos.client.system")) : new("Paxos:Node", owner.Name)]);
         configure(builder);
         CopyingLoggerFactory.AddTo(builder.Services, new VirtualHostLog(owner.Process));
-        builder.Services.AddSingleton(typeof(IPostConfigureOptions<>), typeof(CacheClock.ForOptions<>));
+        CacheClock.AddTo(builder.Services);
         builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton(owner.Process.AppClock);
         var create = builder.Services.LastOrDefault(it => it.ServiceType == typeof(AkkaConfigurationBuilder))?.ImplementationFactory
             ?? throw new InvalidOperationException("The app has no actor system. Call AddAkka where it registers its services.");

@@ -26,6 +26,7 @@ internal enum NoticeTopic
     Roles,
     Certificates,
     Values,
+    Configuration,
 
     /// <summary>The metric counts a notice here when its <see cref="Notice.AlertsFor"/> is over.</summary>
     Info,

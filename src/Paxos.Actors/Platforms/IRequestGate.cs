@@ -10,6 +10,9 @@ internal interface IRequestGate
     /// <summary>The gate must be the app's first service of this type.</summary>
     Type ServiceType { get; }
 
+    /// <summary>The gate is a service of this type too, at any position.</summary>
+    Type LaterServiceType { get; }
+
     /// <summary>Returns true for the type of the hosted service that runs the web server.</summary>
     bool IsServer(Type? hostedService);
 

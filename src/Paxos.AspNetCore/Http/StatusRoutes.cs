@@ -16,6 +16,9 @@ internal sealed class StatusRoutes(Func<NodeStatus> status)
     /// <summary>Returns null while the process is live.</summary>
     public Func<string?> WhyRestartIsNeeded { get; init; } = () => null;
 
+    /// <summary>Returns null unless the app around the node waits for its configuration.</summary>
+    public Func<string?> WhyAppWaits { get; init; } = () => null;
+
     public Func<ZooKeeperDocument?> ZooKeeper { get; init; } = () => null;
 
     public Action<IHeaderDictionary> AddLiveHeaders { get; init; } = _ => { };
@@ -30,8 +33,8 @@ internal sealed class StatusRoutes(Func<NodeStatus> status)
     {
         Resource.Map(app, Status, Rule.User).GetAndHead(ReadAsync);
         MapLive(app);
-        Resource.Map(app, Ready, Rule.Open)
-            .GetAndHead(async context => NotReady(status().WithoutPendingGroups()) ?? await WriteAsync(context, "ready\n"));
+        Resource.Map(app, Ready, Rule.Open).GetAndHead(async context => NotReady(status().WithoutPendingGroups())
+            ?? (WhyAppWaits() is { } why ? Problem.Unavailable(Problem.NotReady, why) : await WriteAsync(context, "ready\n")));
     }
 
     private async Task<Problem?> ReadAsync(HttpContext context)

@@ -396,7 +396,9 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public RecordedRegisters Record(string node) => History.Record(this[node].Registers, node);
 
     /// <inheritdoc cref="PaxosCluster.ReadyAsync"/>
-    public Task ReadyAsync(string? except = null, TimeSpan? within = null)
+    public Task ReadyAsync(string? except = null, TimeSpan? within = null) => ReadyAsync(except, within, app => app.HasStarted);
+
+    internal Task ReadyAsync(string? except, TimeSpan? within, Func<IVirtualApp, bool> isReady)
     {
         return Remoting is { } remoting ? WithMembersAsync(remoting) : WaitAsync(Those(except));
 
@@ -416,7 +418,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
             if (Array.Exists(those, node => Running(node).App is not null))
             {
                 await UntilAsync(
-                    () => those.All(node => Running(node).App?.HasStarted != false), "the hosted services have started", within)
+                    () => those.All(node => Running(node).App is not { } app || isReady(app)), "the hosted services have started", within)
                     .ConfigureAwait(false);
             }
             await waits.ReadyAsync(those, within).ConfigureAwait(false);

@@ -100,8 +100,9 @@ public sealed class ConfigurationTests
     [InlineData("dev:1", "=a:1,b:1", ":0=dev:1")]
     [InlineData("dev:1", ":0=a:1 :1=b:1", "=c:1,d:1", ":0=dev:1")]
     [InlineData("", ":0=a:1 :1=b:1", "=")]
-    [InlineData("dev:1 b:1", ":0=a:1 :1=b:1", ":0=dev:1")]
-    public void A_text_with_commas_replaces_a_whole_list_and_is_replaced_whole(string contacts, params string[] sources)
+    [InlineData("dev:1", ":0=a:1 :1=b:1", ":0=dev:1")]
+    [InlineData("dev:1", ":0=a:1 :1=b:1", ":1=dev:1")]
+    public void The_last_source_gives_the_whole_list(string contacts, params string[] sources)
     {
         var all = new ConfigurationBuilder();
         foreach (var source in sources)
@@ -118,9 +119,31 @@ public sealed class ConfigurationTests
         Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxos(Section("Paxos:Founders=a,b", "Paxos:Founders:0=c"))).Message);
 
     [Fact]
-    public void A_text_replaces_all_members_of_an_earlier_source()
+    public void Init_is_refused_from_a_file_and_taken_from_an_argument()
     {
-        var all = new ConfigurationBuilder().AddCommandLine(["Members:a=host:1"]).AddCommandLine(["Members=b=dev:1, c=dev:2"]);
+        var file = Path.GetTempFileName();
+        try
+        {
+            File.WriteAllText(file, """{ "Paxos": { "Init": true } }""");
+            var section = new ConfigurationBuilder().AddJsonFile(file).Build().GetSection("Paxos");
+            Assert.Contains("'Paxos:Init' is in the file", Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxos(section)).Message);
+
+            File.WriteAllText(file, """{ "Paxos": { "Init": false } }""");
+            section = new ConfigurationBuilder().AddJsonFile(file).AddCommandLine(["Paxos:Init=true"]).Build().GetSection("Paxos");
+            Assert.True(akka.WithPaxos(section).Configuration.Value.GetBoolean("paxos.init"));
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    [Theory]
+    [InlineData("Members=b=dev:1, c=dev:2")]
+    [InlineData("Members:b=dev:1", "Members:c=dev:2")]
+    public void The_last_source_gives_all_members(params string[] last)
+    {
+        var all = new ConfigurationBuilder().AddCommandLine(["Members:a=host:1"]).AddCommandLine(last);
 
         var members = akka.WithPaxos(all.Build()).Configuration.Value.GetConfig("paxos.members");
 

@@ -58,9 +58,39 @@ public sealed class StartGateSpec
     {
         using var app = Build(isGated: true, services => services
             .Configure<HostOptions>(host => host.StartupTimeout = TimeSpan.FromSeconds(1))
-            .AddOptions<List<string>>().Validate(_ => false).ValidateOnStart());
+            .AddOptions<List<string>>().BindConfiguration("App").Validate(_ => false).ValidateOnStart());
         var failure = await Assert.ThrowsAsync<TimeoutException>(() => app.StartAsync(Ct).WaitAsync(Bound, Ct));
         Assert.Contains("The app waits for", failure.Message, StringComparison.Ordinal);
+        await app.StopAsync(Ct);
+    }
+
+    [Fact]
+    public async Task Invalid_options_that_no_register_can_mend_fail_the_start()
+    {
+        using var app = Build(isGated: true, services =>
+        {
+            services.AddOptions<List<int>>().BindConfiguration("App").Validate(_ => false).ValidateOnStart();
+            services.AddOptions<List<string>>().BindConfiguration("Mail").Validate(_ => false, "No host.").ValidateOnStart();
+        });
+        var failure = await Assert.ThrowsAsync<AggregateException>(() => app.StartAsync(Ct).WaitAsync(Bound, Ct));
+        Assert.Contains("No host.", failure.Message, StringComparison.Ordinal);
+        await app.StopAsync(Ct);
+    }
+
+    [Theory]
+    [InlineData("App")]
+    [InlineData("Mail")]
+    public async Task A_canceled_start_ends_an_asynchronous_validator(string section)
+    {
+        using var start = new CancellationTokenSource();
+        using var app = Build(isGated: true, services => services.AddOptions<List<string>>().BindConfiguration(section).ValidateOnStart()
+            .Validate(async (_, ct) =>
+            {
+                await start.CancelAsync();
+                await Task.Delay(Timeout.Infinite, ct);
+                return true;
+            }));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Run(() => app.StartAsync(start.Token), Ct).WaitAsync(Bound, Ct));
         await app.StopAsync(Ct);
     }
 
@@ -86,7 +116,7 @@ public sealed class StartGateSpec
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.ConfigureContainer(new DefaultServiceProviderFactory(new() { ValidateScopes = true }));
         if (isGated)
-            builder.AddPaxosConfiguration("app/");
+            builder.AddPaxosConfiguration("app/", "App");
         add(builder.Services.AddAkka("app", akka => akka.WithPaxos(new PaxosOptions { SingleNode = true, TemporaryData = true })));
         return builder.Build();
     }

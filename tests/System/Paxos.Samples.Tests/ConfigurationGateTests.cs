@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -35,18 +36,41 @@ public sealed class ConfigurationGateTests
             Assert.Equal((HttpStatusCode.ServiceUnavailable, 1), (refusal.StatusCode, refusal.Headers.RetryAfter?.Delta?.Seconds));
         }
         Assert.Equal("Healthy", await http.GetStringAsync("/live"));
+        Assert.Equal("Healthy", await http.GetStringAsync("/filtered/live"));
         Assert.Equal("Unhealthy", await (await http.GetAsync("/ready")).Content.ReadAsStringAsync());
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/ops/paxos/v1/status")).StatusCode);
         Assert.Equal("Healthy", await http.GetStringAsync("http://probes/shared"));
         Assert.False(starting.IsCompleted);
 
         await app.Services.GetRequiredService<IPaxos>().ReadyAsync();
+        using var unready = await http.GetAsync("/ops/paxos/health/ready");
+        Assert.Contains("The app waits", await unready.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         using var price = new StringContent("80");
         (await http.PutAsync("/ops/paxos/v1/registers/shop/price", price)).EnsureSuccessStatusCode();
         await starting.WaitAsync(Patience);
         using var answer = await http.GetAsync("/price");
         Assert.Equal(("80", "80"), (await answer.Content.ReadAsStringAsync(), answer.Headers.GetValues("X-Price").Single()));
         Assert.Equal("Healthy", await http.GetStringAsync("/ready"));
+        Assert.Equal("ready\n", await http.GetStringAsync("/ops/paxos/health/ready"));
+        await app.StopAsync();
+    }
+
+    [Fact]
+    public async Task An_output_cache_whose_options_read_registers_skips_the_routes_of_Paxos()
+    {
+        await using var app = Build(
+            services => services.AddOutputCache(cache => cache.AddBasePolicy(policy => policy.Cache()))
+                .AddOptions<OutputCacheOptions>().BindConfiguration("Shop:Cache"),
+            app => app.UseOutputCache().UseRouting().UseAuthorization());
+        var starting = app.StartAsync();
+        using var http = await ConnectAsync(app);
+        await SetAsync(app, 1);
+        await starting.WaitAsync(Patience);
+        Assert.Equal("1", await http.GetStringAsync("/ops/paxos/v1/registers/shop/price"));
+
+        await SetAsync(app, 2);
+
+        Assert.Equal("2", await http.GetStringAsync("/ops/paxos/v1/registers/shop/price"));
         await app.StopAsync();
     }
 
@@ -128,7 +152,7 @@ public sealed class ConfigurationGateTests
         return new HttpClient(handler) { BaseAddress = new Uri("http://localhost") };
     }
 
-    private WebApplication Build(Action<IServiceCollection>? betweenReads = null)
+    private WebApplication Build(Action<IServiceCollection>? betweenReads = null, Action<WebApplication>? use = null)
     {
         var builder = WebApplication.CreateBuilder();
         builder.WebHost.UseTestServer();
@@ -143,12 +167,14 @@ public sealed class ConfigurationGateTests
         builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireAssertion(_ => true));
         builder.Services.AddHealthChecks();
         var app = builder.Build();
+        use?.Invoke(app);
         app.UseMiddleware<PriceHeader>();
         app.MapGet("/price", (IOptions<Shop> shop) => shop.Value.Price);
         app.MapGet("/monitor", (IOptionsMonitor<Shop> shop) => shop.CurrentValue);
         app.MapGet("/snapshot", (IOptionsSnapshot<Shop> shop) => shop.Value);
         app.MapGet("/orders/{id}", (string id) => id);
         app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("liveness") }).WithDisplayName("Live");
+        app.MapGroup("/filtered").AddEndpointFilter((call, next) => next(call)).MapHealthChecks("/live", new() { Predicate = _ => false });
         app.MapHealthChecks("/ready");
         app.MapHealthChecks("/shared", new() { Predicate = _ => false }).RequireHost("probes");
         app.MapGet("/shared", () => "the app's answer").RequireHost("localhost");

@@ -57,7 +57,10 @@ internal static class CommandLine
             DoubtfulInput.Check(parsed, args, terminal);
             if (!WithoutProgress.Contains(command.Name))
                 progress.Show($"{name} is working");
-            return await parsed.InvokeAsync(terminal);
+            var code = await parsed.InvokeAsync(terminal);
+            return DoubtfulInput.IsHelpInsteadOfWrite(parsed, terminal)
+                ? throw new UsageException("only the help was printed, and nothing was done. If a value is -h or --help, put -- before it.")
+                : code;
         }
         catch (UsageException e)
         {

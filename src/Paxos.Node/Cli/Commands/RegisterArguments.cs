@@ -59,9 +59,15 @@ internal static class RegisterArguments
     };
 
     // "-" reads standard input.
-    public static async Task<byte[]> ReadValueAsync(Terminal terminal, string text, CancellationToken ct) => text == "-"
-        ? await terminal.ReadInputAsync(IRegisterStore.MaxValueBytes, ct)
-        : ArgumentText.Value("VALUE", text, IRegisterStore.MaxValueBytes);
+    public static async Task<byte[]> ReadValueAsync(Terminal terminal, string text, CancellationToken ct)
+    {
+        if (text != "-")
+            return ArgumentText.Value("VALUE", text, IRegisterStore.MaxValueBytes);
+        // The program before the pipe has probably failed.
+        return await terminal.ReadInputAsync(IRegisterStore.MaxValueBytes, ct) is [_, ..] piped
+            ? piped
+            : throw new UsageException("the standard input is empty, so nothing was written. For an empty value, give \"\" as VALUE.");
+    }
 
     public static string Print(ReadOnlyMemory<byte>? value) =>
         value is not { } bytes ? "" : ArgumentText.Text(bytes.Span) ?? $"({bytes.Length} bytes that are not UTF-8: --json prints them)";

@@ -38,6 +38,11 @@ internal static class DoubtfulInput
         }
     }
 
+    /// <summary>Returns true if a write prints only its help, although it has other words. One of them may be meant as a value.</summary>
+    public static bool IsHelpInsteadOfWrite(ParseResult parsed, Terminal terminal) =>
+        parsed.Action is HelpAction && terminal.IsWrite && parsed.CommandResult.Children.Any(result =>
+            result is ArgumentResult { Tokens.Count: > 0 } or OptionResult { Implicit: false, Option: not HelpOption });
+
     /// <summary>Doubts each of these options that the user has given.</summary>
     public static void Unused(ParseResult parsed, string because, params Option[] options)
     {

@@ -127,6 +127,9 @@ internal interface IVirtualApp
 {
     bool HasStarted { get; }
 
+    /// <summary>True while the app waits for a register that only the spec can write.</summary>
+    bool NeedsWrite { get; }
+
     /// <param name="settings">They override those of the app.</param>
     ActorSystem Start(VirtualSystem owner, Config settings, ITransport transport);
 

@@ -55,6 +55,28 @@ public sealed class LeaderServiceSpec
     });
 
     [Fact]
+    public Task A_service_takes_the_timeout_and_the_value_of_its_election() => VirtualTime.RunAsync(async () =>
+    {
+        var script = new Script((_, ct) => Task.Delay(Timeout.Infinite, ct));
+        await using var cluster = await HostedCluster.StartAsync(nodes: 3, app =>
+        {
+            var node = app.Configuration["Paxos:Node"]!;
+            AddNode(app.Services, isClient: false).AddSingleton(script).AddSingleton(node)
+                .AddLeaderService<Job>("job", new LockOptions { Timeout = 60 * Second }, $"https://{node}");
+            Assert.Throws<ArgumentException>(() => app.Services.AddLeaderService<Job>("job"));
+        });
+        await cluster.UntilAsync(() => script.Runs.Count == 1, "a term begins");
+        var first = script.Runs[0].Process;
+        Assert.Equal($"https://{first}", (await cluster["a"].Election("job").GetLeaderAsync())!.Value);
+
+        await cluster.CrashAsync(first);
+
+        await Task.Delay(40 * Second);
+        Assert.Single(script.Runs);
+        await cluster.UntilAsync(() => script.Runs.Count == 2, "the next term begins");
+    });
+
+    [Fact]
     public Task The_pause_grows_to_its_limit_and_a_healthy_term_resets_it() => VirtualTime.RunAsync(async () =>
     {
         List<CancellationToken> tokens = [];

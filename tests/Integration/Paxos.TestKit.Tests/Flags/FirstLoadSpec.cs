@@ -83,11 +83,44 @@ public sealed class FirstLoadSpec
     [InlineData("0", "on start")]
     [InlineData("many", "on start")]
     [InlineData("{ \"left\": 1,", "on start")]
-    [InlineData("{ \"left\": 1,", "on start, before the source is added")]
-    [InlineData("{ \"left\": 1,", "in a constructor")]
-    [InlineData("{ \"left\": 1,", "by an exception, without a change token")]
+    [InlineData("0", "on start, before the source is added")]
+    [InlineData("0", "in a constructor")]
+    [InlineData("0", "by an exception, without a change token")]
     public Task Invalid_options_leave_the_node_running_for_the_correction(string value, string check) =>
         VirtualTime.RunAsync(() => CorrectAsync(value, check));
+
+    [Fact]
+    public Task The_kit_returns_an_app_that_waits_for_a_register() => VirtualTime.RunAsync(async () =>
+    {
+        var app = new FlagApp();
+        await using var cluster = await HostedCluster.StartAsync(nodes: 3, app.Configure);
+        await cluster.StartAppAsync("client", app.Configure);
+        Assert.Empty(app.Seen);
+
+        await FlagApp.SetPairAsync(cluster["a"].Registers, 1);
+
+        await cluster.ReadyAsync();
+        await cluster.UntilAsync(() => app.Seen.Count(seen => seen == ("constructor", 1, 1)) == 4, "all services have started");
+    });
+
+    [Fact]
+    public Task Options_of_another_section_are_created_once_and_only_when_asked_for() => VirtualTime.RunAsync(async () =>
+    {
+        var creations = 0;
+        await using var cluster = await StartWithoutQuorumAsync("a", app =>
+        {
+            FlagApp.AddPaxos(app.AddPaxosConfiguration("app/", "App"));
+            app.Services.AddOptions<Pair>().BindConfiguration("Mail").Configure(_ => creations++);
+        });
+        var options = cluster.ServicesOf("a").GetRequiredService<IOptions<Pair>>();
+        options.Value.Left = 7;
+
+        cluster.Start("b");
+        cluster.Start("c");
+        await cluster.ReadyAsync();
+
+        Assert.Equal((7, 1), (options.Value.Left, creations));
+    });
 
     [Fact]
     public async Task No_service_or_snapshot_of_options_has_a_default_or_half_a_transaction_through_any_fault()
@@ -127,6 +160,7 @@ public sealed class FirstLoadSpec
     private static async Task CorrectAsync(string value, string check)
     {
         var app = new FlagApp { ValidatesOnStart = check == "on start" };
+        var reason = value == "0" ? "waits for valid options" : "waits for a good value. The register 'app/left'";
         await using var cluster = await HostedCluster.StartAsync(nodes: 1, FlagApp.AddPaxos);
         await FlagApp.SetAsync(cluster, "app/left", value);
         await cluster.DeployAsync("a", builder =>
@@ -134,11 +168,11 @@ public sealed class FirstLoadSpec
             if (check == "on start, before the source is added")
                 builder.Services.AddOptions<Pair>().ValidateOnStart();
             if (check == "by an exception, without a change token")
-                builder.Services.AddOptions<Pair>("own").Validate(_ => builder.Configuration["App:left"]!.Length > 0).ValidateOnStart();
+                builder.Services.AddOptions<Pair>("own").Validate(_ => builder.Configuration["App:right"]!.Length > 0).ValidateOnStart();
             app.Configure(builder);
         });
         await cluster.UntilAsync(
-            () => cluster.LogOf("a").Any(line => $"{line.Message}".Contains("waits for valid options", StringComparison.Ordinal)),
+            () => cluster.LogOf("a").Any(line => $"{line.Message}".Contains(reason, StringComparison.Ordinal)),
             "the app logs the reason");
         Assert.Empty(app.Seen);
         await FlagApp.SetPairAsync(cluster["a"].Registers, 2);

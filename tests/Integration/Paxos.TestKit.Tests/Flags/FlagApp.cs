@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Paxos.Actors.Registers;
@@ -44,10 +45,14 @@ internal sealed class FlagApp
         await cluster.UntilAsync(() => settings["mark"] == mark, "the write has arrived");
     }
 
-    public static Task SetPairAsync(IRegisterStore store, int number) => store.TransactAsync(new RegisterTransaction
-    {
-        Then = [.. ((string[])["app/left", "app/right"]).Select(key => RegisterStep.Put(key, Encoding.UTF8.GetBytes($"{number}")))],
-    });
+    public static Task SetPairAsync(IRegisterStore store, int number) => SetAllAsync(store, [("left", $"{number}"), ("right", $"{number}")]);
+
+    public static Task SetAllAsync(IRegisterStore store, IEnumerable<(string Name, string Value)> writes) => store.TransactAsync(
+        new RegisterTransaction { Then = [.. writes.Select(write => RegisterStep.Put($"app/{write.Name}", Encoding.UTF8.GetBytes(write.Value)))] });
+
+    public static async Task<HealthReportEntry> HealthAsync(SimulatedCluster cluster, string name) =>
+        (await cluster.ServicesOf(name).GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == "paxos.configuration"))
+        .Entries.Single().Value;
 
     public static Pair PairOf(SimulatedCluster cluster, string name) =>
         cluster.ServicesOf(name).GetRequiredService<IOptionsMonitor<Pair>>().CurrentValue;

@@ -52,16 +52,15 @@ public sealed class RegisterConfigurationSpec
         await cluster["a"].Registers.WriteAsync("app/big", Encoding.BigEndianUnicode.GetBytes("\uFEFFä\r\n"));
         await cluster["a"].Registers.WriteAsync("app/latin", Encoding.Latin1.GetBytes("ä"));
         await cluster["a"].Registers.WriteAsync("app/marked", (byte[])[.. Encoding.UTF8.Preamble, 0xE4]);
-        await cluster.RestartAsync("a");
-        await cluster.ReadyAsync();
+        await FlagApp.SetAndAwaitAsync(cluster, "app/last", "1");
         var settings = cluster.ServicesOf("a").GetRequiredService<IConfiguration>();
         Assert.All(Values, row => Assert.Equal(row.Expected, settings[row.Path]));
         Assert.Equal("Node", Assert.Single(settings.GetSection("Paxos").GetChildren()).Key);
         Assert.All(["'app/broken'", "'app/twice'", "overrides 'app/Case'", "'app' cannot set"], text => AssertLogged(cluster, "a", text));
         Assert.Equal(("ä", "ä", null, null), (settings["wide:x"], settings["big"], settings["latin"], settings["marked"]));
         var log = string.Join('\n', cluster.LogOf("a").Select(line => line.Message));
-        Assert.Matches(@"'app/broken' is malformed, so its last good values stay.*LineNumber.*begins with \[ or \{ needs JSON quotes", log);
-        Assert.Matches("'app/latin' is malformed.*neither UTF-8", log);
+        Assert.Matches(@"'app/broken' is bad, so the configuration ignores this write.*LineNumber.*begins with \[ or \{ needs JSON quotes", log);
+        Assert.Matches("'app/latin' is bad.*neither UTF-8", log);
         Assert.DoesNotMatch("apples|ConfigurationValue", log);
     });
 
@@ -125,26 +124,82 @@ public sealed class RegisterConfigurationSpec
         Assert.All(["'app/doc'", "failed to handle a change"], text => AssertLogged(cluster, name, text));
 
         cluster.Start("b");
-        await cluster.ReadyAsync();
+        await cluster.LeaderAsync();
         await cluster["a"].Registers.DeleteAsync("app/doc");
+        await cluster.ReadyAsync();
         await cluster.UntilAsync(() => !settings.GetSection("doc").Exists(), "the document is gone");
     });
 
     [Theory]
-    [InlineData(20_000, 10_000)]
-    [InlineData(1, 100_000)]
-    public Task A_document_that_flattens_to_too_much_keeps_its_last_values(int nameLength, int items) => VirtualTime.RunAsync(async () =>
+    [InlineData("false", "false", "")]
+    [InlineData("{ \"new\": 1 }", null, "new old")]
+    [InlineData("{ \"old\": false }", null, "old")]
+    [InlineData("", "", "old")]
+    [InlineData("null", null, "old")]
+    [InlineData("{ bad", "earlier", "old")]
+    public Task A_register_overrides_earlier_sources_whole(string value, string? single, string children) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await HostedCluster.StartAsync(nodes: 1, Configure);
+        await using var cluster = await HostedCluster.StartAsync(nodes: 1, app =>
+        {
+            app.Configuration.AddInMemoryCollection([new("x", "earlier"), new("x:old:deep", "1")]);
+            Configure(app);
+        });
+        var section = cluster.ServicesOf("a").GetRequiredService<IConfiguration>().GetSection("x");
+
+        await FlagApp.SetAndAwaitAsync(cluster, "app/x", value);
+
+        Assert.Equal((single, children), (section.Value, string.Join(' ', section.GetChildren().Select(child => child.Key))));
+        Assert.Equal(value.Contains("false", StringComparison.Ordinal) ? null : "1", section["old:deep"]);
+    });
+
+    [Fact]
+    public Task A_register_beyond_the_budget_of_all_is_bad_until_there_is_room() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await HostedCluster.StartAsync(nodes: 1, Configure, "paxos.configuration-bytes = 300000");
         var settings = cluster.ServicesOf("a").GetRequiredService<IConfiguration>();
-        await FlagApp.SetAsync(cluster, "app/doc", "{ \"x\": 1 }");
+        var (items, longKey) = ($"[{string.Join(',', new int[1000])}]", new string('k', 200));
 
-        await FlagApp.SetAsync(cluster, "app/doc", $"{{ \"{new string('k', nameLength)}\": [{string.Join(',', new int[items])}] }}");
-        await FlagApp.SetAsync(cluster, "app/later", "2");
+        await FlagApp.SetAsync(cluster, $"app/{longKey}", items);
+        await FlagApp.SetAsync(cluster, "app/first", items);
+        await FlagApp.SetAndAwaitAsync(cluster, "app/second", items);
 
-        await cluster.UntilAsync(() => settings["later"] == "2", "the later register has arrived");
-        Assert.Equal("1", settings["doc:x"]);
-        AssertLogged(cluster, "a", "may have 100000 settings");
+        Assert.Equal((null, "0", null), (settings[$"{longKey}:0"], settings["first:0"], settings["second:0"]));
+        AssertLogged(cluster, "a", "'app/second' is bad, so the configuration ignores this write. The settings of all registers would exceed");
+        await FlagApp.SetAndAwaitAsync(cluster, "app/first", "[]");
+        Assert.Equal((null, "0"), (settings[$"{longKey}:0"], settings["second:0"]));
+    });
+
+    [Theory]
+    [InlineData("db/orders", "production", "'app/db/orders' comes too late for 'db:orders'")]
+    [InlineData("db", "{ \"orders\": \"production\" }", "'app/db' comes too late for 'db:orders'")]
+    [InlineData("db/orders", "laptop", null)]
+    [InlineData("db/other", "production", null)]
+    [InlineData("levels/shop", "debug", "too late for 'levels:shop'")]
+    [InlineData("levels", "{ \"shop\": \"debug\" }", "too late for 'levels:shop'")]
+    [InlineData("followed", "1", null)]
+    [InlineData("FeatureManagement/beta", "false", "does not change the feature 'Beta'")]
+    [InlineData("FeatureManagement/alpha", "false", null)]
+    public Task A_register_without_effect_is_reported(string key, string value, string? notice) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await HostedCluster.StartAsync(nodes: 1, app =>
+        {
+            IConfiguration settings = app.Configuration;
+            app.Configuration.AddInMemoryCollection([new("db:orders", "laptop"), new("feature_management:feature_flags:0:id", "Beta")]);
+            Configure(app);
+            _ = (settings["db:orders"], settings["followed"], settings.GetSection("levels").GetChildren());
+            ChangeToken.OnChange(settings.GetReloadToken, () => _ = settings["followed"]);
+        });
+
+        await FlagApp.SetAndAwaitAsync(cluster, $"app/{key}", value);
+
+        if (notice is not null)
+        {
+            AssertLogged(cluster, "a", notice);
+            Assert.Contains(notice, Assert.Single(cluster["a"].Status.Notices), StringComparison.Ordinal);
+            await cluster["a"].Registers.DeleteAsync($"app/{key}");
+        }
+        await FlagApp.SetAndAwaitAsync(cluster, "app/later", "1");
+        Assert.Empty(cluster["a"].Status.Notices);
     });
 
     private static void Configure(IHostApplicationBuilder app) => FlagApp.AddPaxos(app.AddPaxosConfiguration("app"));

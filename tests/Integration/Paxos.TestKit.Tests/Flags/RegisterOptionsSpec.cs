@@ -1,6 +1,6 @@
-using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Paxos.Hosting;
@@ -12,70 +12,95 @@ namespace Paxos.TestKit.Tests.Flags;
 [Trait("Tier", "ci")]
 public sealed class RegisterOptionsSpec
 {
-    private int creations;
+    [Theory]
+    [InlineData("yes", 4, "The register 'app/left' is bad.*Failed to convert")]
+    [InlineData("-1", 3, "Pair keep their last valid values. Left is negative")]
+    public Task A_bad_register_keeps_its_value_and_invalid_options_keep_their_object(string value, int right, string problem) =>
+        VirtualTime.RunAsync(async () =>
+        {
+            await using var cluster = await HostedCluster.StartAsync(nodes: 1, Configure);
+            await FlagApp.SetPairAsync(cluster["a"].Registers, 3);
+            await FlagApp.SetAndAwaitAsync(cluster, "app/left", value);
+            await FlagApp.SetAndAwaitAsync(cluster, "app/right", "4");
+
+            AssertPair(cluster, 3, right);
+            Assert.Matches(problem, $"{Assert.Single(cluster.LogOf("a").OfType<Akka.Event.Error>()).Message}");
+            Assert.Matches(problem, Assert.Single(cluster["a"].Status.Notices));
+            Assert.Equal(HealthStatus.Degraded, (await FlagApp.HealthAsync(cluster, "a")).Status);
+
+            await FlagApp.SetAndAwaitAsync(cluster, "app/left", "5");
+            AssertPair(cluster, 5, 4);
+            Assert.Empty(cluster["a"].Status.Notices);
+            Assert.Equal(HealthStatus.Healthy, (await FlagApp.HealthAsync(cluster, "a")).Status);
+        });
 
     [Theory]
-    [InlineData("yes", "Failed to convert")]
-    [InlineData("-1", "Left is negative")]
-    public Task Options_keep_their_last_good_values(string value, string cause) => VirtualTime.RunAsync(async () =>
+    [InlineData("left=x,right=2", 1, 1)]
+    [InlineData("left=x,right=2 left=3", 3, 2)]
+    [InlineData("left=x,right=2 left=y", 1, 1)]
+    [InlineData("left=x,right=2 left=y left=3", 3, 2)]
+    [InlineData("left=x,right=2 right=3", 1, 3)]
+    [InlineData("left=x,right=y left=3", 3, 1)]
+    [InlineData("left=x,right=2 left=3,right=y", 1, 1)]
+    public Task The_registers_of_a_transaction_count_together(string transactions, int left, int right) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await HostedCluster.StartAsync(nodes: 1, Configure);
-        await FlagApp.SetPairAsync(cluster["a"].Registers, 3);
-        await FlagApp.SetAndAwaitAsync(cluster, "app/left", value);
-        AssertPair(cluster, 3, 3);
-        await FlagApp.SetAndAwaitAsync(cluster, "app/right", "4");
-        AssertPair(cluster, 3, 3);
-        Assert.Matches($"Pair keep their last good values.* of 'app/left'\\. .*{cause}", Assert.Single(LinesOf(cluster)));
+        await FlagApp.SetPairAsync(cluster["a"].Registers, 1);
 
-        await FlagApp.SetAndAwaitAsync(cluster, "app/left", "5");
-        AssertPair(cluster, 5, 4);
-        await FlagApp.SetAndAwaitAsync(cluster, "app/left", value);
-        AssertPair(cluster, 5, 4);
-        Assert.Equal(2, LinesOf(cluster).Count());
+        foreach (var writes in transactions.Split(' '))
+            await FlagApp.SetAllAsync(cluster["a"].Registers, writes.Split(',').Select(write => write.Split('=')).Select(to => (to[0], to[1])));
+
+        await FlagApp.SetAndAwaitAsync(cluster, "app/later", "1");
+        AssertPair(cluster, left, right);
     });
 
-    [Theory]
-    [InlineData("yes", "2", 0, 2, "'app/left'", false)]
-    [InlineData("yes", "2", 0, 2, "'app/left'", true)]
-    [InlineData("1", "no", 1, 0, "'app/right'", false)]
-    [InlineData("yes", "no", 0, 0, "'app/left', 'app/right'", false)]
-    public Task An_app_starts_without_the_registers_that_do_not_bind(
-        string left, string right, int boundLeft, int boundRight, string omitted, bool parses) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task Options_that_nobody_asks_for_keep_their_newest_valid_values() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await HostedCluster.StartAsync(nodes: 1, FlagApp.AddPaxos);
-        await FlagApp.SetAsync(cluster, "app/left", left);
-        await FlagApp.SetAsync(cluster, "app/right", right);
-        await cluster.DeployAsync("a", app =>
+        var services = await cluster.StartAppAsync("client", app => Configure(app, validatesOnStart: false));
+
+        await Task.WhenAll(((string[])["1", "2", "-1"]).Select(value => FlagApp.SetAsync(cluster, "app/left", value)));
+
+        await cluster.UntilAsync(() => services.GetRequiredService<IConfiguration>()["left"] == "-1", "the invalid value has arrived");
+        Assert.Equal(2, FlagApp.PairOf(cluster, "client").Left);
+    });
+
+    [Fact]
+    public Task A_change_binds_only_the_changed_item() => VirtualTime.RunAsync(async () =>
+    {
+        Counted.Created = 0;
+        await using var cluster = await HostedCluster.StartAsync(nodes: 1, app =>
         {
-            if (parses)
-                app.Services.Configure<Pair>(_ => Array.ConvertAll([app.Configuration["left"], app.Configuration["right"]], Parse));
-            Configure(app);
+            FlagApp.AddPaxos(app.AddPaxosConfiguration("app"));
+            app.Services.AddOptions<Dictionary<string, Counted>>().BindConfiguration("items");
         });
-        await cluster.ReadyAsync();
-        AssertPair(cluster, boundLeft, boundRight);
-        var before = creations;
-        AssertPair(cluster, boundLeft, boundRight);
-        Assert.InRange(creations - before, 1, 2);
-        Assert.Contains($"do not bind: {omitted}. ", Assert.Single(LinesOf(cluster)), StringComparison.Ordinal);
+        await FlagApp.SetAllAsync(cluster["a"].Registers, Enumerable.Range(0, 100).Select(item => ($"items/{item}/size", "1")));
+        await FlagApp.SetAndAwaitAsync(cluster, "app/later", "1");
+        Assert.InRange(Interlocked.Exchange(ref Counted.Created, 0), 100, 200);
 
-        await FlagApp.SetPairAsync(cluster["a"].Registers, 6);
-        await cluster.UntilAsync(() => FlagApp.PairOf(cluster, "a") is { Left: 6, Right: 6 }, "the correction has arrived");
+        await FlagApp.SetAndAwaitAsync(cluster, "app/items/7/size", "2");
+        await FlagApp.SetAndAwaitAsync(cluster, "app/items/8/size", "bad");
 
-        static int Parse(string? text) => int.Parse(text ?? "0", CultureInfo.InvariantCulture);
+        Assert.InRange(Counted.Created, 2, 10);
     });
 
     [Fact]
     public Task Options_have_none_of_a_transaction_that_arrives_while_they_are_bound() => VirtualTime.RunAsync(async () =>
     {
         using var barrier = new Barrier(2);
+        var runs = 0;
         await using var cluster = await HostedCluster.StartAsync(nodes: 1, app =>
         {
             Configure(app);
             app.Services.AddOptions<Pair>("slow").Configure<IServiceProvider>((pair, services) =>
             {
                 pair.Left = app.Configuration.GetValue<int>("left");
-                barrier.SignalAndWait();
-                barrier.SignalAndWait();
+                if (Interlocked.Increment(ref runs) == 1)
+                {
+                    barrier.SignalAndWait();
+                    barrier.SignalAndWait();
+                }
                 pair.Right = services.GetRequiredService<IOptionsFactory<Pair>>().Create(Options.DefaultName).Right;
             });
         });
@@ -97,9 +122,6 @@ public sealed class RegisterOptionsSpec
         }
     });
 
-    private static IEnumerable<string> LinesOf(SimulatedCluster cluster) =>
-        cluster.LogOf("a").Select(line => $"{line.Message}").Where(line => line.Contains("The options Pair", StringComparison.Ordinal));
-
     private static void AssertPair(SimulatedCluster cluster, int left, int right)
     {
         using var scope = cluster.ServicesOf("a").CreateScope();
@@ -107,10 +129,23 @@ public sealed class RegisterOptionsSpec
         Assert.All(all, pair => Assert.Equal((left, right), (pair.Left, pair.Right)));
     }
 
-    private void Configure(IHostApplicationBuilder app)
+    private static void Configure(IHostApplicationBuilder app) => Configure(app, validatesOnStart: true);
+
+    private static void Configure(IHostApplicationBuilder app, bool validatesOnStart)
     {
         FlagApp.AddPaxos(app.AddPaxosConfiguration("app"));
-        app.Services.AddOptions<Pair>().Configure(_ => creations++).Bind(app.Configuration)
-            .Validate(pair => pair.Left >= 0, "Left is negative.").ValidateOnStart();
+        app.Services.AddHealthChecks();
+        var options = app.Services.AddOptions<Pair>().Bind(app.Configuration).Validate(pair => pair.Left >= 0, "Left is negative.");
+        if (validatesOnStart)
+            options.ValidateOnStart();
+    }
+
+    private sealed class Counted
+    {
+        public static int Created;
+
+        public Counted() => Created++;
+
+        public int Size { get; set; }
     }
 }

@@ -59,6 +59,23 @@ public sealed class TypedCommandTests : TwoServers
         Assert.DoesNotContain('\e', (await RunAsync("get", "k", Hostile)).Error);
     }
 
+    [Theory]
+    [InlineData("standard input is empty", "set", "kept", "-")]
+    [InlineData("standard input is empty", "cas", "kept", "1", "-")]
+    [InlineData("only the help", "set", "kept", "-h")]
+    [InlineData("only the help", "set", "--help", "value")]
+    [InlineData("only the help", "delete", "kept", "-?")]
+    public async Task A_write_that_has_lost_its_value_fails(string cause, params string[] command)
+    {
+        Assert.Equal(0, (await RunAsync("set", "kept", "old")).ExitCode);
+
+        var (run, _) = await PipeAsync([], command);
+
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains(cause, run.Error, StringComparison.Ordinal);
+        Assert.Equal("old\n", (await RunAsync("get", "kept")).Output);
+    }
+
     [Fact]
     public async Task Raw_prints_the_bytes_that_were_piped_in()
     {

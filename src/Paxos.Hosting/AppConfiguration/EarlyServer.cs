@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Paxos.Actors.Platforms;
 
-namespace Paxos.Hosting;
+namespace Paxos.Hosting.AppConfiguration;
 
 /// <summary>Runs an app's web server behind a gate, which opens when the host would have started the server.</summary>
 internal sealed class EarlyServer(IHostedService server, IRequestGate gate) : IHostedService
@@ -16,6 +16,7 @@ internal sealed class EarlyServer(IHostedService server, IRequestGate gate) : IH
         var gate = (IRequestGate)Activator.CreateInstance(Type.GetType(IRequestGate.Implementation) ?? throw new InvalidOperationException(
             "In a web app, AddPaxosConfiguration needs the package Paxos.AspNetCore, which answers requests until the first load."))!;
         builder.Services.Insert(0, ServiceDescriptor.Singleton(gate.ServiceType, gate));
+        builder.Services.AddSingleton(gate.LaterServiceType, gate);
         return gate;
     }
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 // The host skips its own validation only for a validator with the obsolete interface.
 #pragma warning disable SYSLIB0066
 
-namespace Paxos.Hosting;
+namespace Paxos.Hosting.AppConfiguration;
 
 /// <summary>Moves <c>ValidateOnStart</c> behind the first load, because the host validates before it calls any hosted service.</summary>
 internal sealed class DeferredValidator : IStartupValidator

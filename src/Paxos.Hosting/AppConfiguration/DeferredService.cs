@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 
-namespace Paxos.Hosting;
+namespace Paxos.Hosting.AppConfiguration;
 
 /// <summary>Takes the place of a hosted service in the host's list. It does nothing if the host stops before the service exists.</summary>
 /// <param name="created">Completes with the service, or with null if it will never exist.</param>

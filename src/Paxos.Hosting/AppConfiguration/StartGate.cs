@@ -1,10 +1,11 @@
+using System.Reflection;
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Paxos.Actors.Platforms;
 
-namespace Paxos.Hosting;
+namespace Paxos.Hosting.AppConfiguration;
 
 /// <summary>Creates an app's hosted services after the first load. Only the actor system and the web server run before that.</summary>
 /// <remarks>
@@ -12,6 +13,9 @@ namespace Paxos.Hosting;
 /// </remarks>
 internal sealed class StartGate : IHostedLifecycleService
 {
+    // The program that writes an OpenAPI document at build time. ASP.NET Core documents this name.
+    private const string OpenApiGenerator = "GetDocument.Insider";
+
     private readonly IServiceProvider services;
     private readonly IRequestGate? requests;
     private readonly List<ServiceDescriptor> descriptors;
@@ -45,9 +49,17 @@ internal sealed class StartGate : IHostedLifecycleService
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
-        var load = services.GetRequiredService<FirstLoad>();
+        var (load, options) = (services.GetRequiredService<FirstLoad>(), services.GetRequiredService<OptionsCatalog>());
+        var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        options.ValidatorsToken = cancellationToken;
         try
         {
+            // The build needs only the routes. It has no cluster, and must not run the app's services with defaults.
+            if (Assembly.GetEntryAssembly()?.GetName().Name == OpenApiGenerator)
+            {
+                await ListenAsync(cancellationToken).ConfigureAwait(false);
+                return;
+            }
             // This starts the node. The app's actors start later, with the hosted service of Akka.Hosting.
             var system = services.GetService<ActorSystem>()
                 ?? throw new InvalidOperationException("AddPaxosConfiguration needs an actor system. Call AddAkka.");
@@ -56,8 +68,7 @@ internal sealed class StartGate : IHostedLifecycleService
             await load.WaitAsync(services, system, CreateServices, cancellationToken).ConfigureAwait(false);
             hasPassed = true;
         }
-        catch (OperationCanceledException) when (services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
-            .IsCancellationRequested)
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             // After Ctrl-C, Run goes on to StopAsync.
         }
@@ -68,6 +79,7 @@ internal sealed class StartGate : IHostedLifecycleService
         }
         finally
         {
+            options.ValidatorsToken = stopping;
             foreach (var (handOver, service) in handOvers.Zip(created))
                 handOver.TrySetResult(hasPassed ? service : null);
         }

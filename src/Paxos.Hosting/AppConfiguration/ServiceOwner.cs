@@ -1,6 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Paxos.Hosting;
+namespace Paxos.Hosting.AppConfiguration;
 
 /// <summary>Lets the container dispose a service that it has not created. It must be registered as a transient service.</summary>
 internal sealed class ServiceOwner : IDisposable, IAsyncDisposable

@@ -1,0 +1,11 @@
+namespace Paxos.Actors.Platforms;
+
+/// <summary>Tells whether an app still waits for its configuration. It is a service of each app with <c>AddPaxosConfiguration</c>.</summary>
+internal interface IAppWait
+{
+    /// <summary>Null: the app has started.</summary>
+    string? Missing { get; }
+
+    /// <summary>True while the registers are loaded, and only a write can end the wait.</summary>
+    bool NeedsWrite { get; }
+}
