@@ -24,10 +24,10 @@ internal static class ListText
                 throw Wrong(entry, "is both a text and a list, and it is not clear which one is the later. Use one form everywhere");
             if (text is null or "" && !entry.GetChildren().Any())
                 continue;
-            if (property.PropertyType == typeof(IList<string>))
-                property.SetValue(options, (items.Count > 0 ? items.Select(item => item.Value ?? "") : SettingReader.Split(text ?? "")).ToList());
-            else
-                property.SetValue(options, items.Count > 0 ? items.ToDictionary(item => item.Key, item => item.Value) : Named(entry, text ?? ""));
+            text ??= "";
+            property.SetValue(options, property.PropertyType == typeof(IList<string>)
+                ? (items.Count > 0 ? items.Select(item => item.Value ?? "") : SettingReader.Split(text)).ToList()
+                : items.Count > 0 ? items.ToDictionary(item => item.Key, item => item.Value) : Named(entry, text));
         }
     }
 

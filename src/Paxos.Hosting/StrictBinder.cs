@@ -40,8 +40,8 @@ internal static partial class StrictBinder
         {
             if (file.TryGet(entry.Path, out var text) && bool.TryParse(text, out var isOn) && isOn)
             {
-                throw Wrong(entry, $"is in the file {file.Source.Path}, so it would found an empty cluster whenever the volumes are missing. "
-                    + $"Remove it. Run 'paxos init' once, or pass --{entry.Path}=true to one start");
+                throw Wrong(entry, $"is in the file {file.Source.Path}, so it would found an empty cluster whenever the volumes are "
+                    + $"missing. Remove it. Run 'paxos init' once, or pass --{entry.Path}=true to one start");
             }
         }
     }

@@ -18,8 +18,8 @@ internal class CacheClock : DispatchProxy
     {
         foreach (var name in (string[])["MemoryCacheOptions", "MemoryDistributedCacheOptions"])
         {
-            if (Type.GetType($"{Package}.{name}, {Package}") is { } options)
-                services.AddSingleton(typeof(IPostConfigureOptions<>).MakeGenericType(options), typeof(ForOptions<>).MakeGenericType(options));
+            if (Type.GetType($"{Package}.{name}, {Package}") is { } type)
+                services.AddSingleton(typeof(IPostConfigureOptions<>).MakeGenericType(type), typeof(ForOptions<>).MakeGenericType(type));
         }
     }
 

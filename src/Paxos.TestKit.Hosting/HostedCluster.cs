@@ -8,7 +8,7 @@ namespace Paxos.TestKit.Hosting;
 public static class HostedCluster
 {
     /// <summary>Starts the app on the nodes "a", "b", "c" and so on, and waits until they are ready and their services run.</summary>
-    /// <remarks>It also returns if the app waits for registers of its configuration. Write them, and then await <c>ReadyAsync</c>.</remarks>
+    /// <remarks>It also returns if the app waits for registers of its configuration. Write them, and await <c>ReadyAsync</c>.</remarks>
     /// <param name="configure">
     /// Registers the app's services, with <c>AddAkka</c> and <c>WithPaxos</c>, and then any fakes. It is called for each start of a node,
     /// whose name is in the configuration as <c>Paxos:Node</c>. The kit replaces the <see cref="TimeProvider"/>, and the app's settings for

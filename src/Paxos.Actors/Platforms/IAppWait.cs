@@ -1,6 +1,6 @@
 namespace Paxos.Actors.Platforms;
 
-/// <summary>Tells whether an app still waits for its configuration. It is a service of each app with <c>AddPaxosConfiguration</c>.</summary>
+/// <summary>Tells whether an app still waits for its configuration. <c>AddPaxosConfiguration</c> registers it.</summary>
 internal interface IAppWait
 {
     /// <summary>Null: the app has started.</summary>

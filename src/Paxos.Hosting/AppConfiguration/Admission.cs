@@ -3,7 +3,7 @@ using Paxos.Actors.Registers;
 namespace Paxos.Hosting.AppConfiguration;
 
 /// <summary>Decides which writes reach the configuration, and holds the others back. One thread uses it at a time.</summary>
-/// <remarks>Invariant: each write in <see cref="Accepted"/> has parsed and bound, and so have the other writes of its transaction.</remarks>
+/// <remarks>Invariant: each write in <see cref="Accepted"/> has parsed and bound, and so has the rest of its transaction.</remarks>
 internal sealed class Admission(long budgetBytes, OptionsCatalog options, ConfigurationProblems problems)
 {
     private const int MaxNamedKeys = 5;
@@ -58,7 +58,8 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
 
     private RegisterId[] Begin(RegisterConfiguration source, IEnumerable<(string Key, ReadOnlyMemory<byte>? Value)> writes)
     {
-        var transaction = new Transaction(++transactions, writes.ToDictionary(write => new RegisterId(source, write.Key), write => write.Value));
+        var values = writes.ToDictionary(write => new RegisterId(source, write.Key), write => write.Value);
+        var transaction = new Transaction(++transactions, values);
         foreach (var id in transaction.Registers)
         {
             if (waiting.TryGetValue(id, out var earlier))
@@ -81,7 +82,7 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
         HashSet<Transaction> ready = [];
         foreach (var transaction in Enumerable.Reverse(due))
         {
-            if (transaction.Registers.All(id => !waiting.TryGetValue(id, out var newest) || newest == transaction || ready.Contains(newest)))
+            if (transaction.Registers.All(id => !waiting.TryGetValue(id, out var last) || last == transaction || ready.Contains(last)))
                 ready.Add(transaction);
         }
         due = due.FindAll(ready.Contains);

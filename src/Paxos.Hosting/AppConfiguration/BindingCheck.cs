@@ -128,7 +128,10 @@ internal sealed class BindingCheck
         foreach (var (layer, path) in misfits.Where(misfit => !singlesRead.Contains(misfit.Key.Setting)))
             faults.Add(WrongKind(layer, path));
         foreach (var (path, place) in unlisted)
-            faults.Add(new($"It has a document at '{path}', but the options need a single value.", place.Top?.Register.Id, FaultKind.Value));
+        {
+            var reason = $"It has a document at '{path}', but the options need a single value.";
+            faults.Add(new(reason, place.Top?.Register.Id, FaultKind.Value));
+        }
         return faults;
     }
 

@@ -81,7 +81,7 @@ internal sealed class ConfigurationCodec(long roomBytes)
         var members = element.ValueKind is JsonValueKind.Array
             ? element.EnumerateArray().Select((item, index) => (index.ToString(CultureInfo.InvariantCulture), item))
             // A typed register stores null for a property that overrides nothing.
-            : element.EnumerateObject().Where(member => member.Value.ValueKind != JsonValueKind.Null).Select(each => (each.Name, each.Value));
+            : element.EnumerateObject().Where(each => each.Value.ValueKind != JsonValueKind.Null).Select(each => (each.Name, each.Value));
         foreach (var (key, value) in members)
         {
             var (child, length) = (setting, pathLength);

@@ -29,11 +29,11 @@ internal abstract class DeclaredSetups
         protected override IEnumerable<DeclaredSetup> Find(List<ServiceDescriptor> registrations, IServiceProvider services)
         {
             var instances = registrations.ConvertAll(service => service.ImplementationInstance);
-            var setups = instances.OfType<IConfigureOptions<T>>().Where(BinderSetup.Is)
-                .Concat(registrations.Where(NeedsOnlyConfiguration).Select(each => (IConfigureOptions<T>)ServiceOwner.Create(services, each)))
-                .ToList();
+            var created = registrations.Where(NeedsOnlyConfiguration).Select(each => ServiceOwner.Create(services, each));
+            List<IConfigureOptions<T>> setups =
+                [.. instances.OfType<IConfigureOptions<T>>().Where(BinderSetup.Is), .. created.Cast<IConfigureOptions<T>>()];
             // The source generator of the binder registers a function, and a token that reloads the options.
-            var reloaded = instances.OfType<ConfigurationChangeTokenSource<T>>().Select(source => source.Name).Except(setups.Select(NameOf));
+            var reloaded = instances.OfType<ConfigurationChangeTokenSource<T>>().Select(each => each.Name).Except(setups.Select(NameOf));
             return
                 from setup in setups.Concat(instances.OfType<ConfigureNamedOptions<T>>().Where(each => reloaded.Contains(each.Name)))
                 select new DeclaredSetup(typeof(T), NameOf(setup), () => Apply(setup), BinderSetup.Is(setup));
@@ -66,5 +66,6 @@ internal static class BinderSetup
     /// <summary>Returns true for the setups of <c>Configure(section)</c>, <c>Bind</c> and <c>BindConfiguration</c>.</summary>
     public static bool Is<T>(IConfigureOptions<T> setup)
         where T : class => setup is NamedConfigureFromConfigurationOptions<T>
-        || (setup as ConfigureNamedOptions<T, IConfiguration>)?.Action?.Method.Module == typeof(OptionsBuilderConfigurationExtensions).Module;
+        || (setup as ConfigureNamedOptions<T, IConfiguration>)?.Action?.Method.Module
+            == typeof(OptionsBuilderConfigurationExtensions).Module;
 }

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 
 namespace Paxos.Hosting.AppConfiguration;
 
-/// <summary>The options of one type and name that read registers. It checks writes against them, and knows their last valid revision.</summary>
+/// <summary>The options of one type and name that read registers, with their checks and their last valid revision.</summary>
 internal abstract class FollowedOptions(string title, ConfigurationFeed feed, IServiceProvider services)
 {
     private readonly Lock gate = new();
@@ -101,7 +101,10 @@ internal abstract class FollowedOptions(string title, ConfigurationFeed feed, IS
         if (paths.Members.All(path => Probes.Any(probe => probe.Paths.Covers(path))))
             return;
         lock (gate)
-            (whole, isChecked) = (new(() => InScope(Configure), IsBinder: false, new(paths.Members.Concat(whole?.Paths.Members ?? []))), false);
+        {
+            whole = new(() => InScope(Configure), IsBinder: false, new(paths.Members.Concat(whole?.Paths.Members ?? [])));
+            isChecked = false;
+        }
     }
 
     // The writes so far were accepted without a check against the code that has just shown itself.

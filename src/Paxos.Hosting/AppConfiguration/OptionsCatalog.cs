@@ -19,7 +19,8 @@ internal sealed class OptionsCatalog(ConfigurationFeed feed, IServiceProvider se
     // In a fixed order, so that a simulation repeats.
     private IEnumerable<FollowedOptions> All => all.Select(entry => entry.Value).OrderBy(options => options.Title, StringComparer.Ordinal);
 
-    public FollowedOptions Follow(Type type, string name) => all.GetOrAdd((type, name), _ => FollowedOptions.Of(type, name, feed, services));
+    public FollowedOptions Follow(Type type, string name) =>
+        all.GetOrAdd((type, name), _ => FollowedOptions.Of(type, name, feed, services));
 
     /// <summary>Runs each declared setup once without registers, to see which paths it reads.</summary>
     public void Discover(IServiceCollection registrations)

@@ -3,7 +3,7 @@ using System.Runtime.ExceptionServices;
 
 namespace Paxos.Hosting.AppConfiguration;
 
-/// <summary>One run of the code that creates options. It gives its thread one revision, because the binder reads one key at a time.</summary>
+/// <summary>One run of the code that creates options. Its thread sees one revision, because the binder reads one key at a time.</summary>
 internal sealed class OptionsRead
 {
     private readonly OptionsRead? outer = Current;

@@ -53,7 +53,8 @@ internal sealed class PathSet
         {
             if (node.IsMember)
                 break;
-            if (node.Children is null || !node.Children.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(path.AsSpan(segment), out node))
+            var children = node.Children;
+            if (children is null || !children.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(path.AsSpan(segment), out node))
                 return null;
         }
         return node;

@@ -69,7 +69,8 @@ internal sealed class RegisterConfiguration : IConfigurationSource, IConfigurati
         var place = revision.TreeOf(this).Find(path);
         var earlier = place.Replacer is null ? earlierKeys : [];
         var keys = read?.Check?.OnListing(path, place, earlier) ?? earlier.Concat(place.ChildKeys);
-        return [.. keys.Where(key => parentPath is not null || !IsReserved(key) || earlier.Contains(key)).Order(ConfigurationKeyComparer.Instance)];
+        var allowed = keys.Where(key => parentPath is not null || !IsReserved(key) || earlier.Contains(key));
+        return [.. allowed.Order(ConfigurationKeyComparer.Instance)];
     }
 
     public IChangeToken GetReloadToken() => Volatile.Read(ref reload);

@@ -16,8 +16,8 @@ internal sealed class Setting
     /// <summary>True if it hides the children that earlier sources, and registers of lower precedence, have at its path.</summary>
     public bool Replaces => IsArray || (Children is null && !string.IsNullOrWhiteSpace(Value));
 
-    public bool IsSameAs(Setting? other) =>
-        other is not null && (HasValue, Value, IsArray, Children?.Count) == (other.HasValue, other.Value, other.IsArray, other.Children?.Count)
+    public bool IsSameAs(Setting? other) => other is not null
+        && (HasValue, Value, IsArray, Children?.Count) == (other.HasValue, other.Value, other.IsArray, other.Children?.Count)
         && (Children ?? []).All(child => child.Value.IsSameAs(other.Children!.GetValueOrDefault(child.Key)));
 }
 

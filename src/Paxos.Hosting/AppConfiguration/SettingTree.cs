@@ -33,10 +33,12 @@ internal sealed record SettingTree(ImmutableArray<ConfiguredRegister> Registers,
         if (path is [var first, .. var rest])
         {
             var child = Children.GetValueOrDefault(first, Empty).With(rest, id, register);
-            return this with { Children = child is { Registers: [], Children.IsEmpty: true } ? Children.Remove(first) : Children.SetItem(first, child) };
+            var isEmpty = child is { Registers: [], Children.IsEmpty: true };
+            return this with { Children = isEmpty ? Children.Remove(first) : Children.SetItem(first, child) };
         }
         var others = Registers.RemoveAll(each => each.Id == id);
-        return this with { Registers = register is null ? others : others.Add(register).Sort((a, b) => string.CompareOrdinal(b.Id.Key, a.Id.Key)) };
+        var all = register is null ? others : others.Add(register).Sort((a, b) => string.CompareOrdinal(b.Id.Key, a.Id.Key));
+        return this with { Registers = all };
     }
 }
 

@@ -126,7 +126,8 @@ public sealed class ConfigurationTests
         {
             File.WriteAllText(file, """{ "Paxos": { "Init": true } }""");
             var section = new ConfigurationBuilder().AddJsonFile(file).Build().GetSection("Paxos");
-            Assert.Contains("'Paxos:Init' is in the file", Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxos(section)).Message);
+            var refusal = Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxos(section));
+            Assert.Contains("'Paxos:Init' is in the file", refusal.Message);
 
             File.WriteAllText(file, """{ "Paxos": { "Init": false } }""");
             section = new ConfigurationBuilder().AddJsonFile(file).AddCommandLine(["Paxos:Init=true"]).Build().GetSection("Paxos");

@@ -134,7 +134,8 @@ public sealed class BindingCheckSpec
         await using var cluster = await HostedCluster.StartAsync(nodes: 1, app => Configure(app, "a function"));
         await WriteAsync(cluster, "/Ports", """[1, "two"]""");
 
-        Assert.Contains("'shop/Ports'", Assert.Throws<InvalidOperationException>(() => OptionsOf(cluster, "a")).Message, StringComparison.Ordinal);
+        var failure = Assert.Throws<InvalidOperationException>(() => OptionsOf(cluster, "a"));
+        Assert.Contains("'shop/Ports'", failure.Message, StringComparison.Ordinal);
 
         await WriteAsync(cluster, "/Ports", "[1, 2]");
         Assert.Contains("[1,2]", OptionsOf(cluster, "a"), StringComparison.Ordinal);

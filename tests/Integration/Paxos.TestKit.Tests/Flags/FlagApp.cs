@@ -45,14 +45,15 @@ internal sealed class FlagApp
         await cluster.UntilAsync(() => settings["mark"] == mark, "the write has arrived");
     }
 
-    public static Task SetPairAsync(IRegisterStore store, int number) => SetAllAsync(store, [("left", $"{number}"), ("right", $"{number}")]);
+    public static Task SetPairAsync(IRegisterStore store, int number) =>
+        SetAllAsync(store, [("left", $"{number}"), ("right", $"{number}")]);
 
     public static Task SetAllAsync(IRegisterStore store, IEnumerable<(string Name, string Value)> writes) => store.TransactAsync(
-        new RegisterTransaction { Then = [.. writes.Select(write => RegisterStep.Put($"app/{write.Name}", Encoding.UTF8.GetBytes(write.Value)))] });
+        new RegisterTransaction { Then = [.. writes.Select(to => RegisterStep.Put($"app/{to.Name}", Encoding.UTF8.GetBytes(to.Value)))] });
 
     public static async Task<HealthReportEntry> HealthAsync(SimulatedCluster cluster, string name) =>
-        (await cluster.ServicesOf(name).GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == "paxos.configuration"))
-        .Entries.Single().Value;
+        (await cluster.ServicesOf(name).GetRequiredService<HealthCheckService>()
+            .CheckHealthAsync(check => check.Name == "paxos.configuration")).Entries.Single().Value;
 
     public static Pair PairOf(SimulatedCluster cluster, string name) =>
         cluster.ServicesOf(name).GetRequiredService<IOptionsMonitor<Pair>>().CurrentValue;

@@ -31,7 +31,8 @@ public sealed class GoodValuesSpec
             for (var number = 1; number <= 60; number++)
             {
                 var isFirst = number <= Transactions.Length;
-                await WriteAsync(isFirst ? number - 1 : random.Next(Transactions.Length), number, isMistake: !isFirst && random.Next(3) == 0);
+                var index = isFirst ? number - 1 : random.Next(Transactions.Length);
+                await WriteAsync(index, number, isMistake: !isFirst && random.Next(3) == 0);
                 if (isFirst)
                     continue;
                 if (random.Next(5) == 0)

@@ -59,7 +59,7 @@ public sealed class RegisterConfigurationSpec
         Assert.All(["'app/broken'", "'app/twice'", "overrides 'app/Case'", "'app' cannot set"], text => AssertLogged(cluster, "a", text));
         Assert.Equal(("ä", "ä", null, null), (settings["wide:x"], settings["big"], settings["latin"], settings["marked"]));
         var log = string.Join('\n', cluster.LogOf("a").Select(line => line.Message));
-        Assert.Matches(@"'app/broken' is bad, so the configuration ignores this write.*LineNumber.*begins with \[ or \{ needs JSON quotes", log);
+        Assert.Matches(@"'app/broken' is bad.*LineNumber.*begins with \[ or \{ needs JSON quotes", log);
         Assert.Matches("'app/latin' is bad.*neither UTF-8", log);
         Assert.DoesNotMatch("apples|ConfigurationValue", log);
     });
@@ -137,7 +137,7 @@ public sealed class RegisterConfigurationSpec
     [InlineData("", "", "old")]
     [InlineData("null", null, "old")]
     [InlineData("{ bad", "earlier", "old")]
-    public Task A_register_overrides_earlier_sources_whole(string value, string? single, string children) => VirtualTime.RunAsync(async () =>
+    public Task A_register_overrides_earlier_sources_whole(string value, string? text, string keys) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await HostedCluster.StartAsync(nodes: 1, app =>
         {
@@ -148,7 +148,7 @@ public sealed class RegisterConfigurationSpec
 
         await FlagApp.SetAndAwaitAsync(cluster, "app/x", value);
 
-        Assert.Equal((single, children), (section.Value, string.Join(' ', section.GetChildren().Select(child => child.Key))));
+        Assert.Equal((text, keys), (section.Value, string.Join(' ', section.GetChildren().Select(child => child.Key))));
         Assert.Equal(value.Contains("false", StringComparison.Ordinal) ? null : "1", section["old:deep"]);
     });
 
@@ -164,7 +164,7 @@ public sealed class RegisterConfigurationSpec
         await FlagApp.SetAndAwaitAsync(cluster, "app/second", items);
 
         Assert.Equal((null, "0", null), (settings[$"{longKey}:0"], settings["first:0"], settings["second:0"]));
-        AssertLogged(cluster, "a", "'app/second' is bad, so the configuration ignores this write. The settings of all registers would exceed");
+        AssertLogged(cluster, "a", "'app/second' is bad, so the configuration ignores this write. The settings of all registers");
         await FlagApp.SetAndAwaitAsync(cluster, "app/first", "[]");
         Assert.Equal((null, "0"), (settings[$"{longKey}:0"], settings["second:0"]));
     });

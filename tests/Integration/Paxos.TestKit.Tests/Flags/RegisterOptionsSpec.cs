@@ -48,7 +48,7 @@ public sealed class RegisterOptionsSpec
         await FlagApp.SetPairAsync(cluster["a"].Registers, 1);
 
         foreach (var writes in transactions.Split(' '))
-            await FlagApp.SetAllAsync(cluster["a"].Registers, writes.Split(',').Select(write => write.Split('=')).Select(to => (to[0], to[1])));
+            await FlagApp.SetAllAsync(cluster["a"].Registers, writes.Split(',').Select(write => (write[..^2], write[^1..])));
 
         await FlagApp.SetAndAwaitAsync(cluster, "app/later", "1");
         AssertPair(cluster, left, right);

@@ -23,6 +23,7 @@ public sealed class ApiDurationSpec
         ["IRegisterStore.WriteAsync"] = (paxos, ttl) => paxos.Registers.WriteAsync("key", Value, ttl: ttl),
         ["RegisterOptions.Ttl"] = (paxos, ttl) => paxos.Registers.PutAsync("key", Value, new RegisterOptions { Ttl = ttl }),
         ["RegisterStep.Put"] = (paxos, ttl) => paxos.Registers.TransactAsync(new() { Then = [RegisterStep.Put("key", Value, ttl)] }),
+        ["TypedTransaction.Set"] = (paxos, ttl) => paxos.Registers.TransactAsync(async tx => tx.Set("key", 1, ttl)),
         ["IRegisterStore.OpenSessionAsync"] = (paxos, timeout) => paxos.Registers.OpenSessionAsync(timeout),
         ["IStateMachineClient`2.OpenSessionAsync"] = (paxos, timeout) => paxos.StateMachine<int, int>("echo").OpenSessionAsync(timeout),
         ["LockOptions.Timeout"] = (paxos, timeout) => paxos.Lock("lock", new LockOptions { Timeout = timeout }).AcquireAsync(),

@@ -18,7 +18,7 @@ public sealed class LayerTests
     private static readonly string[] DocumentedNames =
     [
         "Paxos.Remoting.SameThreadExecutor", "Paxos.Remoting.SleepingScheduler", "Paxos.Remoting.SocketTransport",
-        "Paxos.ZooKeeper.ZooKeeperOptions",
+        "Paxos.Actors.StateMachines.NotStateAttribute", "Paxos.ZooKeeper.ZooKeeperOptions",
         "Paxos.Protocol.MultiPaxos.LogConditions", "Paxos.Protocol.SingleDecree.DecisionConditions",
     ];
 
