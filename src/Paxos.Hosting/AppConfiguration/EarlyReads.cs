@@ -32,9 +32,22 @@ internal sealed class EarlyReads
         foreach (var (key, read) in reads)
         {
             if (key.Source == register.Id.Source && MissedPath(read, register, root, tree) is { } path)
-                return path;
+                return SpelledAsIn(register, path);
         }
         return null;
+    }
+
+    // An operator searches the register for the name.
+    private static string SpelledAsIn(ConfiguredRegister register, string path)
+    {
+        List<string> segments = [.. PathSet.Segments(register.Id.Path)];
+        var setting = register.Setting;
+        foreach (var segment in PathSet.Segments(path).Skip(segments.Count))
+        {
+            segments.Add(setting?.Children?.Keys.FirstOrDefault(key => key.Equals(segment, StringComparison.OrdinalIgnoreCase)) ?? segment);
+            setting = setting?.Children?.GetValueOrDefault(segment);
+        }
+        return ConfigurationPath.Combine(segments);
     }
 
     private static string? MissedPath(Read read, ConfiguredRegister register, string root, SettingTree tree)

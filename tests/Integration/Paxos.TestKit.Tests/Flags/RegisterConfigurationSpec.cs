@@ -171,7 +171,7 @@ public sealed class RegisterConfigurationSpec
 
     [Theory]
     [InlineData("db/orders", "production", "'app/db/orders' comes too late for 'db:orders'")]
-    [InlineData("db", "{ \"orders\": \"production\" }", "'app/db' comes too late for 'db:orders'")]
+    [InlineData("db", "{ \"Orders\": \"production\" }", "'app/db' comes too late for 'db:Orders'")]
     [InlineData("db/orders", "laptop", null)]
     [InlineData("db/other", "production", null)]
     [InlineData("levels/shop", "debug", "too late for 'levels:shop'")]
