@@ -7,6 +7,7 @@ namespace Paxos.Hosting.AppConfiguration;
 internal sealed class Admission(long budgetBytes, OptionsCatalog options, ConfigurationProblems problems)
 {
     private const int MaxNamedKeys = 5;
+    private const int MaxRoundsBeforeHalving = 8;
 
     private readonly HashSet<RegisterId> accepted = [];
 
@@ -20,8 +21,14 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
 
     public ConfigurationRevision Accepted { get; private set; } = ConfigurationRevision.Empty;
 
-    /// <summary>The registers that have been held back since the first load. They have no last good value.</summary>
+    /// <summary>The registers that were held back before the app had all values. They have no last good value.</summary>
     public IReadOnlyCollection<RegisterId> Unknown => unknown;
+
+    /// <summary>True once the app has had all values. From then on, absence is the last good value of a new register.</summary>
+    public bool WasComplete { get; set; }
+
+    /// <summary>The memory of all settings that were ever accepted.</summary>
+    public long TotalBytes { get; private set; }
 
     public bool HasLoaded(RegisterConfiguration source) => loaded.Contains(source);
 
@@ -29,10 +36,9 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
     public HashSet<RegisterId> Apply(RegisterConfiguration source, RegisterBatch batch)
     {
         var events = batch.Events.Where(change => source.Has(change.Key)).ToList();
-        var fresh = batch.IsReset ? OfReset(source, events) : [events.Select(change => (change.Key, change.Value))];
-        List<RegisterId> written = [.. fresh.SelectMany(writes => Begin(source, writes))];
-        if (batch.IsReset && loaded.Add(source))
-            unknown.UnionWith(written);
+        var written = batch.IsReset ? BeginReset(source, events) : Begin(source, events, mates: []);
+        if (!WasComplete)
+            unknown.UnionWith(written.Where(id => !accepted.Contains(id)));
         HashSet<RegisterId> changed = [];
         for (var hasFreed = false; written.Count > 0;)
         {
@@ -44,63 +50,84 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
         return changed;
     }
 
-    // The registers of one transaction have the same version.
-    private List<IEnumerable<(string Key, ReadOnlyMemory<byte>? Value)>> OfReset(RegisterConfiguration source, List<RegisterEvent> events)
+    // The registers of one transaction have the same version. A write that waits already stays in its transaction.
+    private List<RegisterId> BeginReset(RegisterConfiguration source, List<RegisterEvent> events)
     {
+        loaded.Add(source);
         var existing = events.Select(change => change.Key).ToHashSet(StringComparer.Ordinal);
-        var gone = accepted.Union(waiting.Keys).Where(id => id.Source == source && !existing.Contains(id.Key)).ToList();
-        return
-        [
-            gone.Select(id => (id.Key, default(ReadOnlyMemory<byte>?))),
-            .. events.OrderBy(change => change.Version).GroupBy(change => change.Version, change => (change.Key, change.Value)),
-        ];
+        var gone = accepted.Union(waiting.Keys)
+            .Where(id => id.Source == source && !existing.Contains(id.Key))
+            .Select(id => new RegisterEvent(RegisterEventKind.Delete, 0, id.Key, null, 0))
+            .Where(IsNews)
+            .ToList();
+        var present = events.Where(IsNews).OrderBy(change => change.Version).ToList();
+        // A deletion has no version, so it may belong to any of the other writes.
+        var written = Begin(source, gone, mates: present.Select(change => new RegisterId(source, change.Key)));
+        written.AddRange(present.GroupBy(change => change.Version).SelectMany(writes => Begin(source, writes, mates: [])));
+        return written;
+
+        bool IsNews(RegisterEvent change) => new RegisterId(source, change.Key) is var id && !(waiting.TryGetValue(id, out var known)
+            && (known.Writes[id] is { } old ? change.Value is { } value && old.Span.SequenceEqual(value.Span) : change.Value is null));
     }
 
-    private RegisterId[] Begin(RegisterConfiguration source, IEnumerable<(string Key, ReadOnlyMemory<byte>? Value)> writes)
+    private List<RegisterId> Begin(RegisterConfiguration source, IEnumerable<RegisterEvent> events, IEnumerable<RegisterId> mates)
     {
-        var values = writes.ToDictionary(write => new RegisterId(source, write.Key), write => write.Value);
-        var transaction = new Transaction(++transactions, values);
-        foreach (var id in transaction.Registers)
+        var writes = events.ToDictionary(change => new RegisterId(source, change.Key), change => change.Value);
+        if (writes.Count == 0)
+            return [];
+        var transaction = new Transaction(++transactions, writes, [.. writes.Keys, .. mates]);
+        foreach (var id in writes.Keys)
         {
             if (waiting.TryGetValue(id, out var earlier))
             {
                 earlier.Writes.Remove(id);
-                Report(earlier, fault: null);
+                if ((earlier.Fault?.Register ?? id) == id || earlier.Writes.Count == 0)
+                    Report(earlier, fault: null);
                 if (earlier.Writes.Count == 0)
                     held.Remove(earlier);
             }
             waiting[id] = transaction;
-            held.Add(transaction);
         }
-        return transaction.Registers;
+        held.Add(transaction);
+        return [.. writes.Keys];
     }
 
     // The transactions are tried together first, because one register may bind only with another.
     private void Admit(List<Transaction> due, List<RegisterId> written, HashSet<RegisterId> changed)
     {
-        // A transaction would be seen in part if it went before the write that has replaced one of its own.
+        for (var round = 0; round < MaxRoundsBeforeHalving; round++)
+        {
+            var ready = ReadyOf(due);
+            due = due.FindAll(ready.Contains);
+            if (due.Count == 0 || TryAccept(due, written, changed) is not [var first, ..] faults)
+                return;
+            if (due is [var only])
+            {
+                Report(only, first);
+                return;
+            }
+            foreach (var fault in faults)
+            {
+                if (fault is { Kind: FaultKind.Value, Register: { } id } && waiting.TryGetValue(id, out var bad) && ready.Remove(bad))
+                    Report(bad, fault);
+            }
+            if (due.RemoveAll(transaction => !ready.Contains(transaction)) == 0)
+                break;
+        }
+        Admit(due[..(due.Count / 2)], written, changed);
+        Admit(due[(due.Count / 2)..], written, changed);
+    }
+
+    // If a later write to one of a transaction's registers is held back, the app would see only a part of that transaction.
+    private HashSet<Transaction> ReadyOf(List<Transaction> due)
+    {
         HashSet<Transaction> ready = [];
         foreach (var transaction in Enumerable.Reverse(due))
         {
             if (transaction.Registers.All(id => !waiting.TryGetValue(id, out var last) || last == transaction || ready.Contains(last)))
                 ready.Add(transaction);
         }
-        due = due.FindAll(ready.Contains);
-        if (due.Count == 0 || TryAccept(due, written, changed) is not [var first, ..] faults)
-            return;
-        if (due is [var only])
-        {
-            Report(only, first);
-            return;
-        }
-        foreach (var fault in faults)
-        {
-            if (fault is { Kind: FaultKind.Value, Register: { } id } && waiting.TryGetValue(id, out var culprit) && ready.Remove(culprit))
-                Report(culprit, fault);
-        }
-        due = due.FindAll(ready.Contains);
-        Admit(due[..(due.Count / 2)], written, changed);
-        Admit(due[(due.Count / 2)..], written, changed);
+        return ready;
     }
 
     private List<ConfigurationFault> TryAccept(List<Transaction> due, List<RegisterId> written, HashSet<RegisterId> changed)
@@ -108,6 +135,7 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
         var writes = due.SelectMany(transaction => transaction.Writes).ToList();
         var (next, bytes) = (Accepted, usedBytes - writes.Sum(write => Accepted.RegisterOf(write.Key)?.Bytes ?? 0));
         List<RegisterId> different = [];
+        List<ConfigurationFault> faults = [];
         foreach (var (id, value) in writes)
         {
             ConfiguredRegister? register;
@@ -115,9 +143,14 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
             {
                 register = value is { } text ? Decode(id, text, budgetBytes - bytes) : null;
             }
-            catch (Exception e) when (e is FormatException or InvalidDataException)
+            catch (FormatException e)
             {
-                return [new(e.Message, id, e is FormatException ? FaultKind.Value : FaultKind.Budget)];
+                faults.Add(new(e.Message, id, FaultKind.Value));
+                continue;
+            }
+            catch (InvalidDataException e)
+            {
+                return [.. faults, new(e.Message, id, FaultKind.Budget)];
             }
             bytes += register?.Bytes ?? 0;
             var old = Accepted.RegisterOf(id);
@@ -126,8 +159,11 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
             next = next.With(id, register);
             different.Add(id);
         }
-        if (options.Check(Accepted, next, new PathSet(different.Select(id => id.Path))) is [_, ..] faults)
+        if (faults.Count == 0)
+            faults = options.Check(Accepted, next, new PathSet(different.Select(id => id.Path)));
+        if (faults.Count > 0)
             return faults;
+        TotalBytes += different.Sum(id => next.RegisterOf(id)?.Bytes ?? 0);
         (Accepted, usedBytes) = (next, bytes);
         changed.UnionWith(different);
         foreach (var (id, value) in writes)
@@ -170,21 +206,25 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
         problems.Set(transaction, ProblemKind.Bad, $"{subject} is bad, so the configuration ignores {effect}. {fault.Reason}");
     }
 
-    /// <param name="writes">Those that no later write has replaced. Null deletes a register.</param>
-    private sealed class Transaction(long number, Dictionary<RegisterId, ReadOnlyMemory<byte>?> writes)
+    /// <param name="writes">The writes that no later write has replaced. Null deletes a register.</param>
+    /// <param name="registers">All registers that the transaction has written, or may have.</param>
+    private sealed class Transaction(long number, Dictionary<RegisterId, ReadOnlyMemory<byte>?> writes, RegisterId[] registers)
     {
-        private readonly string[] paths = [.. writes.Keys.Select(id => id.Path)];
+        private readonly string[] paths = Array.ConvertAll(registers, id => id.Path);
 
         public long Number => number;
 
         public Dictionary<RegisterId, ReadOnlyMemory<byte>?> Writes => writes;
 
-        /// <summary>All that the transaction has written.</summary>
-        public RegisterId[] Registers { get; } = [.. writes.Keys];
+        public RegisterId[] Registers => registers;
 
         public ConfigurationFault? Fault { get; set; }
 
-        public bool MayHaveChanged(PathSet touched, bool hasFreed) =>
-            Fault?.Kind == FaultKind.Context || (hasFreed && Fault?.Kind == FaultKind.Budget) || Array.Exists(paths, touched.Overlaps);
+        public bool MayHaveChanged(PathSet touched, bool hasFreed) => Array.Exists(paths, touched.Overlaps) || Fault?.Kind switch
+        {
+            FaultKind.Context => touched.Overlaps(Fault.Scope),
+            FaultKind.Budget => hasFreed,
+            _ => false,
+        };
     }
 }

@@ -10,14 +10,18 @@ internal enum FaultKind
     /// <summary>The value is wrong wherever it is read.</summary>
     Value,
 
-    /// <summary>Any other register may mend it, such as one that has a missing parameter of a constructor.</summary>
+    /// <summary>Another register may mend it, such as one that has a missing parameter of a constructor.</summary>
     Context,
 
     Budget,
 }
 
 /// <param name="Register">Null: it is not known.</param>
-internal sealed record ConfigurationFault(string Reason, RegisterId? Register, FaultKind Kind);
+internal sealed record ConfigurationFault(string Reason, RegisterId? Register, FaultKind Kind)
+{
+    /// <summary>For a fault of the context: the path below which a register may mend it.</summary>
+    public string Scope { get; init; } = "";
+}
 
 /// <summary>Runs the code that binds options, and finds the values that it refuses, drops or ignores.</summary>
 /// <remarks>
@@ -56,7 +60,10 @@ internal sealed class BindingCheck
         Func<object> bind, ConfigurationRevision newest, ConfigurationRevision before, ConfigurationRevision after, PathSet? focus)
     {
         var faults = new BindingCheck(focus).Run(bind, newest, after);
-        return faults.Count == 0 ? [] : [.. faults.Except(new BindingCheck(focus).Run(bind, newest, before))];
+        if (faults.Count == 0)
+            return [];
+        var known = new BindingCheck(focus).Run(bind, newest, before).Select(fault => (fault.Reason, fault.Register));
+        return [.. faults.ExceptBy(known, fault => (fault.Reason, fault.Register))];
     }
 
     /// <summary>Returns the text that the reader gets instead of the value, or null.</summary>
@@ -103,7 +110,7 @@ internal sealed class BindingCheck
     private static void OnException(object? sender, FirstChanceExceptionEventArgs thrown)
     {
         if (OptionsRead.Current?.Check is { } check && thrown.Exception is not OutOfMemoryException && IsCallOfBinder())
-            check.OnFailure(thrown.Exception);
+            check.OnFailure(thrown.Exception, scope: ConfigurationPath.GetParentPath(check.last.Path) ?? "");
     }
 
     private static bool IsCallOfBinder() => Binder == new StackTrace().GetFrames()
@@ -118,7 +125,7 @@ internal sealed class BindingCheck
     private HashSet<ConfigurationFault> Run(Func<object> bind, ConfigurationRevision newest, ConfigurationRevision revision)
     {
         if (new OptionsRead(newest, revision) { Check = this, IsKept = false }.Run(bind).Failure is { } failure)
-            OnFailure(failure);
+            OnFailure(failure, scope: "");
         if (suspects.Count > 0)
         {
             isSecondRun = true;
@@ -135,14 +142,14 @@ internal sealed class BindingCheck
         return faults;
     }
 
-    private void OnFailure(Exception failure)
+    private void OnFailure(Exception failure, string scope)
     {
         // The binder names the path of a value that it cannot convert.
         var culprit = failure.Message.Contains($"'{last.Path}'", StringComparison.Ordinal) ? last.Place?.Top : null;
         if (!isSecondRun)
         {
             var reason = (failure is TargetInvocationException { InnerException: { } cause } ? cause : failure).Message;
-            faults.Add(new(reason, culprit?.Register.Id, culprit is null ? FaultKind.Context : FaultKind.Value));
+            faults.Add(new(reason, culprit?.Register.Id, culprit is null ? FaultKind.Context : FaultKind.Value) { Scope = scope });
         }
         else if (culprit is { Setting: { Children: null, Value: null } } empty)
         {

@@ -9,6 +9,7 @@ internal sealed partial class ConfigurationFeed
 {
     // Batches that wait are published together, because a reload makes the app bind all its options again.
     private const int MaxBatchesOfReload = 1000;
+    private const long MaxBytesOfReload = 8 * 1024 * 1024;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
@@ -21,7 +22,6 @@ internal sealed partial class ConfigurationFeed
     private volatile string? missing;
     private Admission admission = null!;
     private OptionsCatalog options = null!;
-    private bool hasSignalled;
 
     public ConfigurationRevision Current => current;
 
@@ -87,7 +87,7 @@ internal sealed partial class ConfigurationFeed
         var batches = store.WatchBatchesAsync(source.Prefix, isPrefix: true, ct: ct).GetAsyncEnumerator(ct);
         await using var _ = batches.ConfigureAwait(false);
         var next = batches.MoveNextAsync().AsTask();
-        for (var count = 1L; await next.ConfigureAwait(false); count++)
+        for (var (count, publishedBytes) = (0, 0L); await next.ConfigureAwait(false);)
         {
             lock (gate)
             {
@@ -99,8 +99,10 @@ internal sealed partial class ConfigurationFeed
                 }
             }
             next = batches.MoveNextAsync().AsTask();
-            if (next.IsCompletedSuccessfully && await next.ConfigureAwait(false) && count % MaxBatchesOfReload != 0)
+            var hasRoom = ++count < MaxBatchesOfReload && admission.TotalBytes - publishedBytes < MaxBytesOfReload;
+            if (hasRoom && next.IsCompletedSuccessfully && await next.ConfigureAwait(false))
                 continue;
+            (count, publishedBytes) = (0, admission.TotalBytes);
             lock (gate)
                 Publish(source);
             onPublished();
@@ -127,15 +129,15 @@ internal sealed partial class ConfigurationFeed
         var gaps = new PathSet(unloaded.Select(each => each.Section).Concat(admission.Unknown.Select(id => id.Path)));
         current = admission.Accepted with { Gaps = gaps };
         // The steps before the first complete revision lack values.
-        List<ConfigurationRevision> passed = hasSignalled ? [.. steps] : [];
+        List<ConfigurationRevision> passed = admission.WasComplete ? [.. steps] : [];
         steps.Clear();
-        if (current.IsComplete && (unsignalled.Count > 0 || !hasSignalled))
+        if (current.IsComplete && (unsignalled.Count > 0 || !admission.WasComplete))
         {
             options.Refresh(passed, new PathSet(unsignalled.Select(id => id.Path)));
             SignalReload(source);
             new IneffectiveRegisters(EarlyReads, Problems).Report(unsignalled, current);
             unsignalled.Clear();
-            hasSignalled = true;
+            admission.WasComplete = true;
         }
         missing = current.IsComplete ? null
             : unloaded.Count > 0 ? Awaited(unloaded)

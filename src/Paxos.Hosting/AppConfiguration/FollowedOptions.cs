@@ -9,7 +9,7 @@ internal abstract class FollowedOptions(string title, ConfigurationFeed feed, IS
     private readonly Lock gate = new();
     private volatile Probe[] declared = [];
 
-    // Runs all setups. It exists if they have read more than the declared ones.
+    // A probe that runs all setups. Null while the options have read only the paths of the declared setups.
     private volatile Probe? whole;
     private volatile bool isChecked = true;
     private volatile bool isBinderOnly;
@@ -77,8 +77,9 @@ internal abstract class FollowedOptions(string title, ConfigurationFeed feed, IS
 
     public string? WhyInvalid()
     {
-        if (declared is not [] && valid is null)
-            Create(feed.Current);
+        // Only a failure of the newest revision is reported, and a write may arrive during the validation.
+        for (ConfigurationRevision? tried = null; declared is not [] && valid is null && tried?.Number != feed.Current.Number;)
+            Create(tried = feed.Current);
         return valid is null ? problem : null;
     }
 
@@ -107,7 +108,7 @@ internal abstract class FollowedOptions(string title, ConfigurationFeed feed, IS
         }
     }
 
-    // The writes so far were accepted without a check against the code that has just shown itself.
+    // A setup that is not declared is unknown until its first run, so the writes before that run were not checked against it.
     private InvalidOperationException? FindUnbound(ConfigurationRevision revision)
     {
         if (isChecked || whole is not { } probe)

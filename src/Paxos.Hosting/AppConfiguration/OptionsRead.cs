@@ -11,7 +11,7 @@ internal sealed class OptionsRead
     private object? result;
 
     /// <param name="newest">The revision for this run, and for other options that its code asks for.</param>
-    /// <param name="instead">Another revision for this run alone. Other options could be cached with its values.</param>
+    /// <param name="instead">Replaces the newest revision in this run, but not in nested runs, whose options may be cached.</param>
     public OptionsRead(ConfigurationRevision newest, ConfigurationRevision? instead = null) =>
         (Newest, revision, IsKept) = (newest, instead ?? newest, outer?.IsKept ?? false);
 

@@ -49,7 +49,7 @@ internal sealed class RegisterConfiguration : IConfigurationSource, IConfigurati
             feed.EarlyReads.OnLaterRead(this, key, isListing: false);
         var place = revision.TreeOf(this).Find(key);
         value = read?.Check?.OnValue(key, place) ?? place.Top?.Setting.Value;
-        // The binder takes a null for a value, which would overwrite the default of a property. So it only hides an earlier value.
+        // A null would make the binder overwrite the default of a property. So this source returns one only to hide an earlier value.
         return value is not null || place.Top?.Setting.HasValue == true
             || ((place.Exists || place.Replacer is not null) && TryGetEarlier(key, out _));
     }
