@@ -198,11 +198,13 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
             return;
         }
         var keys = transaction.Writes.Keys;
-        var subject = fault.Register is { } id && keys.Contains(id) ? $"The register '{id.Key}'"
+        var subject = fault.Register is { } id ? $"The register '{id.Key}'"
             : keys.Count == 1 ? $"The register '{keys.Single().Key}'"
             : $"One of the registers {string.Join(", ", keys.Take(MaxNamedKeys).Select(each => $"'{each.Key}'"))}"
                 + (keys.Count > MaxNamedKeys ? $" and {keys.Count - MaxNamedKeys} more" : "");
-        var effect = keys.Count == 1 ? "this write" : "its whole transaction";
+        var effect = fault.Register is { } other && !keys.Contains(other) ? $"the change of '{keys.First().Key}', which would uncover it"
+            : keys.Count == 1 ? "this write"
+            : "its whole transaction";
         problems.Set(transaction, ProblemKind.Bad, $"{subject} is bad, so the configuration ignores {effect}. {fault.Reason}");
     }
 
@@ -220,11 +222,13 @@ internal sealed class Admission(long budgetBytes, OptionsCatalog options, Config
 
         public ConfigurationFault? Fault { get; set; }
 
-        public bool MayHaveChanged(PathSet touched, bool hasFreed) => Array.Exists(paths, touched.Overlaps) || Fault?.Kind switch
+        public bool MayHaveChanged(PathSet touched, bool hasFreed) => Fault switch
         {
-            FaultKind.Context => touched.Overlaps(Fault.Scope),
-            FaultKind.Budget => hasFreed,
-            _ => false,
+            // Only a write to that register mends it, and such a write clears the fault.
+            { Kind: FaultKind.Value, Register: { } bad } when writes.ContainsKey(bad) => false,
+            { Kind: FaultKind.Context } when touched.Overlaps(Fault.Scope) => true,
+            { Kind: FaultKind.Budget } when hasFreed => true,
+            _ => Array.Exists(paths, touched.Overlaps),
         };
     }
 }

@@ -26,36 +26,38 @@ internal sealed record ConfigurationFault(string Reason, RegisterId? Register, F
 /// <summary>Runs the code that binds options, and finds the values that it refuses, drops or ignores.</summary>
 /// <remarks>
 /// An app does not declare which type it binds at which path, so this class observes .NET's own binder. The binder asks for the value of a
-/// path, and then for its children if the type takes no single value. It swallows the exceptions of items. BindingCheckSpec pins all this.
+/// path, and then for its children if the type takes no single value. If there are any, it lists them again for a collection, or asks for
+/// the properties of an object. It swallows the exceptions of items. BindingCheckSpec pins all this.
 /// </remarks>
 internal sealed class BindingCheck
 {
     private const string AnyValue = "(a document)";
+    private const string AnyChild = "0";
 
     private static readonly Assembly Binder = typeof(ConfigurationBinder).Assembly;
-
-    // The frames between the binder and this class, or between the binder and a throw of its own.
-    private static readonly Assembly[] Plumbing =
-        [typeof(object).Assembly, typeof(Enumerable).Assembly, typeof(ConfigurationRoot).Assembly, typeof(BindingCheck).Assembly];
 
     private readonly PathSet? focus;
     private readonly HashSet<ConfigurationFault> faults = [];
     private readonly HashSet<Setting> singlesRead = [];
     private readonly Dictionary<SettingLayer, string> misfits = [];
 
-    // Nulls, and documents of which no child was read. A second run shows whether the binder wants a single value there.
-    private readonly Dictionary<string, SettingPlace> suspects = new(StringComparer.OrdinalIgnoreCase);
+    // Nulls, documents of which no child was read, and single values whose children were asked for. In a second run, these get a
+    // made-up value or child, which shows what the reader wants there.
+    private readonly HashSet<string> suspects = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> searched = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, SettingPlace> unlisted = new(StringComparer.OrdinalIgnoreCase);
     private bool isSecondRun;
-    private (string Path, SettingPlace? Place) last = ("", null);
+    private (string Path, SettingPlace? Place, bool IsListing) last = ("", null, false);
 
     static BindingCheck() => AppDomain.CurrentDomain.FirstChanceException += OnException;
 
     private BindingCheck(PathSet? focus) => this.focus = focus;
 
+    private bool IsOnlyBinder => focus is not null;
+
     /// <summary>Returns the faults that the code has with one revision, and not with the other.</summary>
     /// <param name="newest">For other options that the code asks for.</param>
-    /// <param name="focus">If the code is the binder alone, it can skip the items of collections that lie outside of these paths.</param>
+    /// <param name="focus">Null unless the code is the binder alone. It then skips the items of collections outside of these paths.</param>
     public static List<ConfigurationFault> Compare(
         Func<object> bind, ConfigurationRevision newest, ConfigurationRevision before, ConfigurationRevision after, PathSet? focus)
     {
@@ -69,58 +71,80 @@ internal sealed class BindingCheck
     /// <summary>Returns the text that the reader gets instead of the value, or null.</summary>
     public string? OnValue(string path, SettingPlace place)
     {
-        last = (path, place);
+        var parent = ConfigurationPath.GetParentPath(path) ?? "";
+        if (WasJustListed(parent) is { } single && ConfigurationPath.GetSectionKey(path) != AnyChild)
+            faults.Add(WrongKind(single, parent));
+        last = (path, place, IsListing: false);
         if (place is { Exists: false, Misfit: { } misfit })
             misfits.TryAdd(misfit, path);
         if (isSecondRun)
-        {
-            if (!suspects.ContainsKey(path) || !IsCallOfBinder())
-                return null;
-            // Only a type that takes null takes an empty text.
-            if (place.Top is { Setting.Children: null })
-                return "";
-            unlisted[path] = place;
-            return AnyValue;
-        }
+            return suspects.Contains(path) ? MakeUpValue(path, place) : null;
         if (!place.Exists)
+        {
+            if (suspects.Contains(parent))
+                searched.Add(parent);
             return null;
-        suspects.Remove(ConfigurationPath.GetParentPath(path) ?? "");
-        if (place.Top is { IsSingle: true } single)
-            singlesRead.Add(single.Setting);
+        }
+        suspects.Remove(parent);
+        if (place.Top is { IsSingle: true } top)
+            singlesRead.Add(top.Setting);
         if (place.Top is not { Setting: { Children: null, Value: not null } } && focus?.Overlaps(path) != false)
-            suspects[path] = place;
+            suspects.Add(path);
         return null;
     }
 
     /// <summary>Returns the keys that the reader gets instead of all, or null.</summary>
     public IEnumerable<string>? OnListing(string path, SettingPlace place, IEnumerable<string> earlier)
     {
+        if (WasJustListed(path) is { } listed)
+            faults.Add(WrongKind(listed, path));
+        var followsValue = !last.IsListing && path.Equals(last.Path, StringComparison.OrdinalIgnoreCase);
+        last = (path, followsValue ? place : null, IsListing: true);
         unlisted.Remove(path);
-        if (!isSecondRun && place.Top is { IsSingle: true } single && IsCallOfBinder())
-            faults.Add(WrongKind(single, path));
+        if (followsValue && !isSecondRun && place.Top is { IsSingle: true } single)
+            _ = IsOnlyBinder ? faults.Add(WrongKind(single, path)) : suspects.Add(path);
         // The binder reads no property of an object that has no child.
-        if (isSecondRun && place.Top is { Setting: { IsArray: true, Children.Count: 0 } } && IsCallOfBinder())
-            return ["0"];
+        if (isSecondRun && followsValue && place.Top is { IsSingle: true } or { Setting: { IsArray: true, Children.Count: 0 } })
+            return [AnyChild];
         if (focus?.Covers(path) != false)
             return null;
         var steps = focus.StepsFrom(path).Where(key => place.HasChild(key) || earlier.Contains(key, StringComparer.OrdinalIgnoreCase));
         return steps.Concat(earlier.Concat(place.ChildKeys).Take(1));
     }
 
+    // The JIT compiler may inline the binder's methods into their callers, except those that catch, and these are the ones that matter.
     private static void OnException(object? sender, FirstChanceExceptionEventArgs thrown)
     {
-        if (OptionsRead.Current?.Check is { } check && thrown.Exception is not OutOfMemoryException && IsCallOfBinder())
+        if (OptionsRead.Current?.Check is not { } check || thrown.Exception is OutOfMemoryException)
+            return;
+        var callers = new StackTrace().GetFrames().Select(frame => frame.GetMethod()?.DeclaringType?.Assembly).OfType<Assembly>();
+        var thrower = callers.FirstOrDefault(assembly => assembly != typeof(object).Assembly && assembly != typeof(BindingCheck).Assembly);
+        if (thrower == Binder || check.IsAboutLastPath(thrown.Exception))
             check.OnFailure(thrown.Exception, scope: ConfigurationPath.GetParentPath(check.last.Path) ?? "");
     }
-
-    private static bool IsCallOfBinder() => Binder == new StackTrace().GetFrames()
-        .Select(frame => frame.GetMethod()?.DeclaringType?.Assembly)
-        .FirstOrDefault(assembly => assembly is not null && !Plumbing.Contains(assembly));
 
     private static ConfigurationFault WrongKind(SettingLayer layer, string path) => new(
         $"It has {(layer.IsSingle ? "a single value" : "an array")}, but the options need an object or a collection for '{path}'.",
         layer.Register.Id,
         FaultKind.Value);
+
+    // Returns the single value that has just got a made-up child. Code that only enumerates the settings reads that child next.
+    private SettingLayer? WasJustListed(string path) =>
+        isSecondRun && last is { IsListing: true, Place.Top: { IsSingle: true } single }
+            && path.Equals(last.Path, StringComparison.OrdinalIgnoreCase)
+            ? single
+            : null;
+
+    private string? MakeUpValue(string path, SettingPlace place)
+    {
+        // Only a type that takes null takes an empty text.
+        if (place.Top is { Setting.Children: null } single)
+            return single.Setting.Value ?? "";
+        // Other code may only ask whether the section exists.
+        if (IsOnlyBinder || searched.Contains(path))
+            unlisted[path] = place;
+        return AnyValue;
+    }
 
     private HashSet<ConfigurationFault> Run(Func<object> bind, ConfigurationRevision newest, ConfigurationRevision revision)
     {
@@ -142,18 +166,25 @@ internal sealed class BindingCheck
         return faults;
     }
 
+    // The binder names the path of a value that it cannot convert.
+    private bool IsAboutLastPath(Exception failure) =>
+        failure is InvalidOperationException && failure.Message.Contains($"'{last.Path}'", StringComparison.Ordinal);
+
     private void OnFailure(Exception failure, string scope)
     {
-        // The binder names the path of a value that it cannot convert.
-        var culprit = failure.Message.Contains($"'{last.Path}'", StringComparison.Ordinal) ? last.Place?.Top : null;
+        var place = IsAboutLastPath(failure) ? last.Place : null;
         if (!isSecondRun)
         {
             var reason = (failure is TargetInvocationException { InnerException: { } cause } ? cause : failure).Message;
-            faults.Add(new(reason, culprit?.Register.Id, culprit is null ? FaultKind.Context : FaultKind.Value) { Scope = scope });
+            faults.Add(new(reason, place?.Top?.Register.Id, place?.Top is null ? FaultKind.Context : FaultKind.Value) { Scope = scope });
         }
-        else if (culprit is { Setting: { Children: null, Value: null } } empty)
+        else if (place is { Top: { Setting: { Children: null, Value: null } } empty })
         {
             faults.Add(new($"It has null at '{last.Path}', but the options need a value.", empty.Register.Id, FaultKind.Value));
+        }
+        else if (place is { Top: not { Setting.Children: null } } && suspects.Contains(last.Path))
+        {
+            unlisted[last.Path] = place;
         }
     }
 }

@@ -87,6 +87,27 @@ public sealed class BindingCheckSpec
     });
 
     [Fact]
+    public Task Code_that_enumerates_settings_or_takes_both_forms_finds_no_bad_value() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await HostedCluster.StartAsync(nodes: 1, app =>
+        {
+            FlagApp.AddPaxos(app.AddPaxosConfiguration("shop", "Shop"));
+            app.Services.AddOptions<List<string?>>().Configure<IConfiguration>((seen, all) =>
+            {
+                seen.AddRange(all.GetSection("Shop:Levels").AsEnumerable().Select(setting => setting.Value));
+                seen.Add(all["Shop:Flag"] ?? all["Shop:Flag:On"]);
+                seen.Add($"{all.GetSection("Shop:Extra").Exists()}");
+            });
+        });
+
+        await WriteAsync(cluster, "", """{ "Levels": { "a": "debug", "b": [] }, "Flag": true, "Extra": { "Unread": 1 } }""");
+        await WriteAsync(cluster, "/Flag", """{ "On": false }""");
+
+        Assert.Empty(cluster["a"].Status.Notices);
+        Assert.Equal("False", cluster.ServicesOf("a").GetRequiredService<IConfiguration>()["Shop:Flag:On"]);
+    });
+
+    [Fact]
     public Task A_property_that_is_null_overrides_nothing() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await HostedCluster.StartAsync(nodes: 1, app =>
