@@ -49,7 +49,6 @@ internal static class NewCluster
               leases = off
               # A slow disk must not end the command.
               operation-timeout = 60s
-              journal-plugin = "paxos.sqlite-journal"
               # A snapshot would keep what a recovered log has computed with these settings, which are not the operator's.
               log { snapshot-every-slots = {{int.MaxValue}}, snapshot-soonest-slots = {{int.MaxValue}} }
               log.snapshot-every-bytes = {{int.MaxValue}}

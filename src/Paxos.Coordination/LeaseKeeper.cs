@@ -7,6 +7,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Registers;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Leases;
@@ -188,7 +189,7 @@ internal sealed class LeaseKeeper
         {
             if (@event.Kind == TopicEventKind.Progress || (@event.Kind == TopicEventKind.Notification && @event.Index <= revision))
                 continue;
-            var answer = @event.Kind == TopicEventKind.Reset ? await ReloadAsync(name, ct).ConfigureAwait(false) : @event.Notification;
+            var answer = @event.Kind == TopicEventKind.Reset ? await QueryAsync(name, ct).ConfigureAwait(false) : @event.Notification;
             var state = LeaseState.Decode(answer);
             revision = Math.Max(Math.Max(@event.Index, state.Token), LeaseState.RevisionOf(answer));
             if (state.Token == lastToken)
@@ -204,7 +205,11 @@ internal sealed class LeaseKeeper
 
     // Local, because a query or a renewal follows each reset.
     private IAsyncEnumerable<TopicEvent> WatchTopicAsync(string topic, bool isInternal, CancellationToken ct) =>
-        calls.WatchAsync(topic, isPrefix: false, after: null, ct, WatchMode.Local with { IsInternal = isInternal });
+        new PositionedWatch<TopicEvent, TopicEvent>(
+            () => calls.Source,
+            (from, mode, token) => calls.WatchAsync(topic, isPrefix: false, from, token, mode),
+            WatchStep.Of,
+            (next, _) => next).RunAsync(after: null, topic, isPrefix: false, WatchMode.Local with { IsInternal = isInternal }, ct);
 
     // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second
     // one. If the repetition is the first copy to be applied, it holds the lease until the release that follows.
@@ -229,23 +234,6 @@ internal sealed class LeaseKeeper
 
     private Task<Value> QueryAsync(string name, CancellationToken ct) =>
         RetryAsync(() => InTurnAsync(() => calls.QueryAsync(LeaseMachine.Question(name), isLocal: false, ct), ct), ct);
-
-    // A client's watch outlasts members that have failed, so the query after its reset must too.
-    private async Task<Value> ReloadAsync(string name, CancellationToken ct)
-    {
-        while (true)
-        {
-            try
-            {
-                return await QueryAsync(name, ct).ConfigureAwait(false);
-            }
-            catch (NotAppliedException e) when (
-                e.Reason == NotAppliedReason.NotMember && calls.Sessions is { IsMember: false, Stopped.IsCancellationRequested: false })
-            {
-                await Task.Delay(RenewalLoop.RetryAfter, clock.Time, ct).ConfigureAwait(false);
-            }
-        }
-    }
 
     private Task<Value> CallAsync(
         LeaseCommand command, string? key, CancellationToken ct, Action? onSending = null, Action<PaxosException>? onFailure = null)
@@ -287,7 +275,7 @@ internal sealed class LeaseKeeper
                     await Task.Delay(RenewalLoop.RetryAfter, clock.Time, ct).ConfigureAwait(false);
                 return await call().MayBeAbandoned().WaitAsync(ct).ConfigureAwait(false);
             }
-            catch (PaxosException e) when (MayPass(e) && !calls.Sessions.Stopped.IsCancellationRequested)
+            catch (PaxosException e) when (Retries.MayPass(e, calls.Sessions))
             {
                 failure = e;
                 onFailure?.Invoke(e);
@@ -300,11 +288,6 @@ internal sealed class LeaseKeeper
     }
 
     private static bool IsFailedCall(Exception e) => e is PaxosException or OperationCanceledException or ArgumentException;
-
-    private static bool MayPass(PaxosException failure) => failure
-        is NotAppliedException { Reason: not (NotAppliedReason.NotMember or NotAppliedReason.Forbidden or NotAppliedReason.QuotaExceeded) }
-        or OutcomeUnknownException
-        or SessionExpiredException;
 
     // The renewals also say who has won, but the watch says it sooner.
     private async Task WatchQueueAsync(KeptLease lease, UInt128 attempt)

@@ -122,8 +122,7 @@ internal sealed class RenewalLoop(IMachineCalls calls, LeaseClock clock)
         catch (Exception e) when (e is PaxosException or TimeoutException or ArgumentException)
         {
             // A place in a queue has no expiry, so its owner would wait for ever on a node that has failed.
-            var reason = (e as NotAppliedException)?.Reason;
-            if (reason == NotAppliedReason.Forbidden || (reason == NotAppliedReason.NotMember && calls.Sessions.IsMember))
+            if (e is NotAppliedException && !Retries.MayPass(e, calls.Sessions, waitsForRoom: true))
                 Array.ForEach(Array.FindAll(renewed, lease => !lease.Won.IsCompleted), lease => lease.End(LossReason.Expired));
             return false;
         }

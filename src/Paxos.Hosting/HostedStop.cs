@@ -39,9 +39,8 @@ internal sealed class HostedStop : IExtension
         stop.Add(OrderlyStop.LaterServices, "the hosted services to stop", () => StopLaterServicesAsync(host, lifetime));
         stop.Add(OrderlyStop.EarlierServices, "the hosted services to stop", () =>
         {
-            var waiters = new ShutdownWaiters(system);
             host.OnActorsStopped();
-            return host.LaterServicesStopped.IsCompleted ? waiters.WaitUnlessAwaitedAsync(host.EarlierServicesStopped) : Task.CompletedTask;
+            return host.LaterServicesStopped.IsCompleted ? host.EarlierServicesStopped : Task.CompletedTask;
         });
         if (system.Settings.Config.GetBoolean("akka.coordinated-shutdown.run-by-clr-shutdown-hook"))
             NoteSignals();
@@ -62,7 +61,7 @@ internal sealed class HostedStop : IExtension
     private async Task StopLaterServicesAsync(HostProgress host, IHostApplicationLifetime lifetime)
     {
         var time = Platform.Of(system).Time;
-        var waiting = new ShutdownWaiters(system).WaitUnlessAwaitedAsync(StopAsync());
+        var waiting = StopAsync();
         await waiting.WaitAsync(isSignalled ? Timeout.InfiniteTimeSpan : MaxWaitWithoutSignal, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!waiting.IsCompleted)

@@ -249,7 +249,7 @@ groups:
       - alert: PaxosNotice
         expr: |
           max by (job, namespace, paxos_cluster, paxos_node, paxos_topic) (
-            last_over_time(paxos_notices{paxos_topic=~"quarantines|kept_states|ranges|roles|certificates|values"}[2m])
+            last_over_time(paxos_notices{paxos_topic=~"quarantines|kept_states|ranges|roles|certificates|values|configuration"}[2m])
               or last_over_time(paxos_notices{paxos_topic=~"storage|journal|unwritten_members|upkeep"}[2m])
                 unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosProblem", alertstate="firing"}
               or last_over_time(paxos_notices{paxos_topic="peers"}[2m])

@@ -10,6 +10,9 @@ internal static class CallFailure
     /// <summary>Begins a member's message for an unknown machine. It must never change, because clients recognize it.</summary>
     public const string NotHosted = "This member hosts no state machine";
 
+    // The exception of an app's state machine may quote a whole command.
+    private const int MaxMessageLength = 64 * 1024;
+
     private const uint Invalid = 1;
     private const uint Unknown = 2;
     private const uint SessionExpired = 3;
@@ -24,7 +27,7 @@ internal static class CallFailure
 
     public static Proto.CallFailed ToProto(Exception failure) => new()
     {
-        Message = failure.Message,
+        Message = failure.Message.Length > MaxMessageLength ? $"{failure.Message[..MaxMessageLength]}…" : failure.Message,
         ExceptionType = (failure as CommandFailedException)?.ExceptionType ?? "",
         RevokedThrough = (failure as RevokedException)?.Through ?? 0,
         RefusesNumber = failure is NumberRefusedException,

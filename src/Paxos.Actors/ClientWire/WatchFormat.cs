@@ -13,6 +13,9 @@ namespace Paxos.Actors.ClientWire;
 /// </summary>
 internal static class WatchFormat
 {
+    // The framing of a page and of its reply.
+    private const int PageBytes = 64;
+
     // System.Linq has such a method too, but so has a package among the dependencies, and the compiler cannot choose between them.
     public static async IAsyncEnumerable<TTo> ConvertAsync<TFrom, TTo>(
         this IAsyncEnumerable<TFrom> events, Func<TFrom, TTo> convert, [EnumeratorCancellation] CancellationToken ct = default)
@@ -40,7 +43,13 @@ internal static class WatchFormat
         HasMore = @event.HasMore,
     };
 
-    public static Proto.WatchEvent ToProto(TopicEvent @event) => new()
+    /// <summary>A notification that does not fit becomes a reset, after which the app reads the state.</summary>
+    public static Proto.WatchEvent ToProto(TopicEvent @event, string topicOrPrefix, uint maxBytes) =>
+        ToProto(@event) is var whole && whole.CalculateSize() + PageBytes <= maxBytes
+            ? whole
+            : ToProto(new TopicEvent(TopicEventKind.Reset, @event.Index, topicOrPrefix, default));
+
+    private static Proto.WatchEvent ToProto(TopicEvent @event) => new()
     {
         Kind = (uint)(@event.Kind switch
         {

@@ -17,6 +17,7 @@ internal sealed class CallSender(
     private readonly Dictionary<SelectedMember, Queue<PendingCall>> forDetours = [];
     private readonly Platform platform = Platform.Of(context.System);
     private readonly ulong writer = (ulong)Platform.Of(context.System).Random.NextInt64(1, long.MaxValue);
+    private readonly uint maxReplyBytes = RemotingCheck.MaxReplyBytes(context.System);
     private readonly string certificate = Tls.Of(context.System) is { } tls ? CallerName.Of(tls.Certificate) : "";
 
     /// <summary>Identifies this actor. After a restart, the app has the same address, but must not accept earlier replies.</summary>
@@ -209,7 +210,7 @@ internal sealed class CallSender(
     {
         var message = New();
         (message.Certificate, message.Token, message.Lineage) = (certificate, settings.Token, FormationFormat.ToProto(cluster.Lineage));
-        message.Cluster = settings.Cluster;
+        (message.Cluster, message.MaxReplyBytes) = (settings.Cluster, maxReplyBytes);
         return message;
     }
 

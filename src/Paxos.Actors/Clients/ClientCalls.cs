@@ -7,6 +7,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Reports;
+using Paxos.Actors.State;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -22,6 +23,8 @@ internal sealed record AwaitedNode(Func<string?> Missing, Func<CancellationToken
 internal sealed class ClientCalls
 {
     public const string ActorName = "paxos-client";
+
+    private const int MaxNewWatches = 1000;
 
     private static readonly TimeSpan ReadyCheckInterval = TimeSpan.FromMilliseconds(50);
 
@@ -41,7 +44,11 @@ internal sealed class ClientCalls
         system.RegisterOnTermination(ending.Cancel);
         var platform = Platform.Of(system);
         Sessions = new SessionContext(settings.OperationTimeout, settings.SessionMaxInFlight, clock ?? platform.Time, platform, ended);
+        NewWatches = new(MaxNewWatches, platform.Time);
     }
+
+    /// <summary>After a failover, all watches begin again.</summary>
+    public Pace NewWatches { get; }
 
     public SessionContext Sessions { get; }
 
@@ -96,11 +103,12 @@ internal sealed class ClientCalls
         return reply.Decided?.Value ?? throw CallContract.NotAsked();
     }
 
-    public async Task<string?> ReadDecisionAsync(string name, CancellationToken ct)
+    public async Task<string?> ReadDecisionAsync(string name, CancellationToken ct, bool isLimited = true)
     {
         var read = new Decision.Read(name);
         Check(read);
-        var reply = await CallAsync(new Proto.Call { Read = DecisionFormat.ToProto(read) }, mayRepeat: true, ct).ConfigureAwait(false);
+        var call = new Proto.Call { Read = DecisionFormat.ToProto(read) };
+        var reply = await CallAsync(call, mayRepeat: true, ct, isLimited).ConfigureAwait(false);
         return reply.OutcomeCase switch
         {
             Proto.Reply.OutcomeOneofCase.Decided => reply.Decided.Value,
@@ -184,18 +192,24 @@ internal sealed class ClientCalls
     public async Task<Proto.Reply> CallAsync(
         Proto.Call call, bool mayRepeat, CancellationToken ct, bool isLimited = true, bool isRenewal = false, long? freshUntilMs = null)
     {
-        ct.ThrowIfCancellationRequested();
-        ThrowIfEnded();
         // The other commands renew or close something, which may happen twice. A number says nothing of a copy that another process sent.
         call.IsNumbered = isLimited && call.RepeatedWithinMs == 0
             && call.CallCase is Proto.Call.CallOneofCase.Command or Proto.Call.CallOneofCase.MachineCommand;
         var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal, FreshUntilMs = freshUntilMs };
+        var reply = await ExchangeAsync(pending, ct).ConfigureAwait(false);
+        return reply.Failed is { } failed ? throw CallFailure.FromProto(failed) : reply;
+    }
+
+    /// <summary>Returns the reply, which may have a failure.</summary>
+    public async ValueTask<Proto.Reply> ExchangeAsync(PendingCall pending, CancellationToken ct)
+    {
+        ct.ThrowIfCancellationRequested();
+        ThrowIfEnded();
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);
         await using var whenEnded = ended.UnsafeRegister(
             static pending => ((PendingCall)pending!).Fail(PaxosClientActor.GivenUp((PendingCall)pending, "the actor system ended")), pending).ConfigureAwait(false);
-        var reply = await pending.Done.ConfigureAwait(false);
-        return reply.Failed is { } failed ? throw CallFailure.FromProto(failed) : reply;
+        return await pending.Done.ConfigureAwait(false);
     }
 
     /// <param name="machine">Empty: the registers.</param>

@@ -21,8 +21,10 @@ namespace Paxos.Actors.Clients;
 /// If that member misses a ping, the client asks the others who leads. As soon as one names another leader, the client moves there, and
 /// repeats the calls that may be repeated. If the member is up but sick, the calls take a detour (<see cref="ServiceRoute"/>).
 /// </remarks>
-internal sealed class PaxosClientActor : UntypedActor, IWithTimers
+internal sealed class PaxosClientActor : RestartingActor, IWithTimers
 {
+    private const string WhyAbandoned = "the actor system ends, or the client has met an error";
+
     private readonly ClientSettings settings;
     private readonly KnownCluster cluster;
     private readonly ClusterChoice choice;
@@ -79,10 +81,12 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         foreach (var call in pending.Where(_ => true))
-            call.Fail(GivenUp(call, "the actor system ends"));
+            call.Fail(GivenUp(call, WhyAbandoned));
     }
 
-    protected override void OnReceive(object message)
+    protected override void Abandon(object message) => (message as PendingCall)?.Fail(GivenUp((PendingCall)message, WhyAbandoned));
+
+    protected override void Handle(object message)
     {
         switch (message)
         {

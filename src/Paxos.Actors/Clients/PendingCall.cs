@@ -133,5 +133,6 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
 
     public void Cancel(CancellationToken ct) => done.TrySetCanceled(ct);
 
-    public void Fail(PaxosException reason) => done.TrySetException(reason);
+    /// <remarks>The failure is a reply, so that a caller who repeats the call needs no exception.</remarks>
+    public void Fail(PaxosException reason) => done.TrySetResult(new() { Failed = CallFailure.ToProto(reason) });
 }

@@ -40,8 +40,7 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
-        new RemoteWatch<RegisterEvent>(
-            client, client.IdleWatchesOf(machine: ""), CallFor, WatchFormat.ToRegisterEvent, next => WatchStep.Of(next, isPrefix))
+        new RemoteWatch<RegisterEvent>(client, client.IdleWatchesOf(machine: ""), CallFor, WatchFormat.ToRegisterEvent)
             .RunAsync(keyOrPrefix, isPrefix, after, mode, ct);
 
     public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix) => client.SourceOf(keyOrPrefix, isPrefix);
@@ -82,7 +81,7 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
 
     public IAsyncEnumerable<TopicEvent> WatchAsync(
         string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct, WatchMode mode = default) =>
-        new RemoteWatch<TopicEvent>(client, client.IdleWatchesOf(name), CallFor, WatchFormat.ToTopicEvent, WatchStep.Of)
+        new RemoteWatch<TopicEvent>(client, client.IdleWatchesOf(name), CallFor, WatchFormat.ToTopicEvent)
             .RunAsync(topicOrPrefix, isPrefix, after, mode, ct);
 
     public WatchSource? Source => client.SourceOf(name);

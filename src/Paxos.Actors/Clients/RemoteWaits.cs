@@ -1,8 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
 using Paxos.Actors.ClientWire;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.State;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -11,7 +12,6 @@ namespace Paxos.Actors.Clients;
 /// The waits of a client for decisions. One loop keeps the member's <c>OpenWaits</c> equal to them. After any failure, it gives all
 /// names to its member again, which may be another one.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class RemoteWaits(ClientCalls client)
 {
     private const int ReadsAtOnce = 64;
@@ -19,7 +19,7 @@ internal sealed class RemoteWaits(ClientCalls client)
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock gate = new();
-    private readonly SemaphoreSlim reads = new(ReadsAtOnce);
+    private readonly Pace reads = new(ReadsAtOnce, client.Sessions.Platform.Time);
 
     // The callers of each name. Their tasks complete when the name is worth a read.
     private readonly Dictionary<string, HashSet<TaskCompletionSource>> callers = new(StringComparer.Ordinal);
@@ -38,19 +38,19 @@ internal sealed class RemoteWaits(ClientCalls client)
         while (true)
         {
             await UntilOverAsync(name, ct).ConfigureAwait(false);
-            await reads.WaitAsync(ct).ConfigureAwait(false);
+            await reads.EnterAsync(ct).ConfigureAwait(false);
             try
             {
-                if (await client.ReadDecisionAsync(name, ct).ConfigureAwait(false) is { } value)
+                if (await client.ReadDecisionAsync(name, ct, isLimited: false).ConfigureAwait(false) is { } value)
                     return value;
             }
-            catch (PaxosException e) when (MayPass(e))
+            catch (PaxosException e) when (Retries.MayPass(e, client.Sessions))
             {
-                // The member has failed just now.
+                await reads.PauseAsync(ct).ConfigureAwait(false);
             }
             finally
             {
-                reads.Release();
+                reads.Leave();
             }
             await Task.Delay(PauseAfterFailure, Time, ct).ConfigureAwait(false);
         }
@@ -93,7 +93,7 @@ internal sealed class RemoteWaits(ClientCalls client)
             {
                 await FollowAsync((ulong)client.Sessions.Platform.Random.NextInt64()).ConfigureAwait(false);
             }
-            catch (Exception e) when (e is WatchLostException || MayPass(e))
+            catch (Exception e) when (e is WatchLostException || Retries.MayPass(e, client.Sessions))
             {
                 await Task.Delay(PauseAfterFailure, Time).ConfigureAwait(false);
             }
@@ -174,7 +174,4 @@ internal sealed class RemoteWaits(ClientCalls client)
         changes.Add(name);
         changed.TrySetResult();
     }
-
-    private bool MayPass(Exception failure) => !client.Sessions.Stopped.IsCancellationRequested
-        && failure is NotAppliedException { Reason: not NotAppliedReason.Forbidden } or OutcomeUnknownException;
 }

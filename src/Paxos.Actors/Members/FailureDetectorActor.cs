@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Transport;
@@ -20,7 +21,7 @@ internal sealed record HeartbeatRound : INoSerializationVerificationNeeded
     public static readonly HeartbeatRound Instance = new();
 }
 
-internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
+internal sealed class FailureDetectorActor : RestartingActor, IWithTimers, IHost
 {
     private readonly NodeContext node;
     private readonly GroupId group;
@@ -62,7 +63,9 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
         Self.Tell(HeartbeatRound.Instance);
     }
 
-    protected override void OnReceive(object message)
+    protected override Type? KindOfFact(object message) => message is Membership ? typeof(Membership) : null;
+
+    protected override void Handle(object message)
     {
         if (message is RoundDue)
         {

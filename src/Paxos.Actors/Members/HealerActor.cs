@@ -16,7 +16,7 @@ namespace Paxos.Actors.Members;
 internal sealed record ApplicantHeard(Member From, Hello Hello, string Address) : INoSerializationVerificationNeeded;
 
 /// <summary>Runs the <see cref="Healer"/>. It passes each step to the <see cref="MembersActor"/>, and logs and publishes what happens.</summary>
-internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActorRef members) : UntypedActor, IWithTimers
+internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActorRef members) : RestartingActor, IWithTimers
 {
     private const int MaxChanges = 10;
 
@@ -37,7 +37,9 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, node.Settings.HeartbeatInterval);
     }
 
-    protected override void OnReceive(object message)
+    protected override Type? KindOfFact(object message) => message is ConfigurationApplied ? typeof(ConfigurationApplied) : null;
+
+    protected override void Handle(object message)
     {
         switch (message)
         {

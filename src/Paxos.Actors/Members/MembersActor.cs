@@ -13,7 +13,7 @@ using Paxos.Remoting;
 namespace Paxos.Actors.Members;
 
 /// <summary>Runs the calls of <see cref="IMembers"/>. <see cref="MemberChanges"/> decides what to do.</summary>
-internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
+internal sealed class MembersActor : RestartingActor, IWithTimers, IHost
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
@@ -40,10 +40,20 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
     protected override void PostStop()
     {
         foreach (var call in calls.Values)
-            call.Fail(new OutcomeUnknownException("The node ended before it answered: the change may have been made."));
+            call.Fail(Interrupted());
     }
 
-    protected override void OnReceive(object message)
+    protected override Type? KindOfFact(object message) => message is LogOpened ? typeof(LogOpened) : null;
+
+    protected override void Abandon(object message) => _ = message switch
+    {
+        ChangeCall call => call.Done.TrySetException(Interrupted()),
+        TransferCall call => call.Done.TrySetException(Interrupted()),
+        PauseCall call => call.Done.TrySetException(Interrupted()),
+        _ => false,
+    };
+
+    protected override void Handle(object message)
     {
         switch (message)
         {
@@ -85,8 +95,13 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
     {
         if (calls.Count == 0)
             Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
-        calls.Add(++lastCall, new Call(Monotonic + node.Settings.OperationTimeout, succeed, fail));
+        // A call leaves the table only when it has its outcome.
+        var (id, deadline) = (++lastCall, Monotonic + node.Settings.OperationTimeout);
+        calls.Add(id, new Call(deadline, succeed + (() => calls.Remove(id)), fail + (_ => calls.Remove(id))));
     }
+
+    private static OutcomeUnknownException Interrupted() =>
+        new("The node ended, or met an error, before it answered. The change may have been made.");
 
     private static TimeSpan Monotonic => Context.System.Scheduler.MonotonicClock;
 
@@ -102,16 +117,16 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
     {
         switch (told)
         {
-            case MembersChanged m when calls.Remove(m.CallId, out var call):
+            case MembersChanged m when calls.TryGetValue(m.CallId, out var call):
                 call.Succeed();
                 break;
-            case ChangeRejected m when calls.Remove(m.CallId, out var call):
+            case ChangeRejected m when calls.TryGetValue(m.CallId, out var call):
                 call.Fail(new MembershipRefusedException(m.Why));
                 break;
-            case ChangeNotMade m when calls.Remove(m.CallId, out var call):
+            case ChangeNotMade m when calls.TryGetValue(m.CallId, out var call):
                 call.Fail(node.Board.Refusal is var (reason, why) ? new NotAppliedException(reason, why) : NobodyLeads());
                 break;
-            case ChangeUnknown m when calls.Remove(m.CallId, out var call):
+            case ChangeUnknown m when calls.TryGetValue(m.CallId, out var call):
                 call.Fail(new OutcomeUnknownException(m.MadeIn == 0
                     ? "The leader did not answer in time. The change may have been made, or may still be made."
                     : $"The change was made, but {WhatIsMissing(m.MadeIn)}. Until then, keep all nodes of the previous configuration running. "

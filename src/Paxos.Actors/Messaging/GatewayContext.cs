@@ -80,7 +80,7 @@ internal sealed class GatewayContext(IPaxos paxos, IActorContext context, int ma
                 await Calls.RevokeGivenUpAsync(sender).ConfigureAwait(false);
                 return;
             }
-            catch (Exception e) when (Outages.MayPass(paxos, e))
+            catch (Exception e) when (Outages.IsOutage(paxos, e))
             {
                 await Outages.PauseAsync(paxos, ct).ConfigureAwait(false);
             }

@@ -91,12 +91,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             log.Dispose();
     }
 
-    // After an exception, a child keeps its state. Otherwise the calls that wait would get no answer.
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(exception =>
-    {
-        log.Error(exception, "A message could not be handled, and was dropped.");
-        return Directive.Resume;
-    });
+    protected override SupervisorStrategy SupervisorStrategy() => new ChildFailures(OnIrreparable);
 
     // Akka must not restart this actor. Callers would keep the references of its stopped children, while the node says that it is ready.
     protected override void OnReceive(object message)
@@ -108,12 +103,14 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         catch (Exception e)
         {
             log.Error(e, "A message of type {0} could not be handled.", message.GetType().Name);
-            StopTakingPart(
-                NodeState.Failed,
-                $"The node has met an error that it cannot repair. Remove the cause, and restart the node: {e.Message}",
-                needsRestart: true);
+            OnIrreparable(e);
         }
     }
+
+    private void OnIrreparable(Exception cause) => StopTakingPart(
+        NodeState.Failed,
+        $"The node has met an error that it cannot repair. Remove the cause, and restart the node: {cause.Message}",
+        needsRestart: true);
 
     private void Handle(object message)
     {

@@ -193,15 +193,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
     private void CarryOut()
     {
         Publish();
-        try
-        {
-            outbox.Add(effects, this);
-        }
-        finally
-        {
-            // This actor resumes after an exception, and must not repeat the effects with each message.
-            effects.Clear();
-        }
+        outbox.Add(effects, this);
+        effects.Clear();
     }
 
     private void OnDelivery(Delivery delivery)

@@ -8,10 +8,12 @@ using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Reception;
 
-// These put the outcome of a call into the ReplyBox of its app.
+// These put the first outcome of a call into the ReplyBox of its app.
 
 internal sealed class CommandCall(ulong id, ReplyBox box) : Completion
 {
+    private bool hasEnded;
+
     /// <summary>True if the command changes nothing, so that it can still be refused when its result is known.</summary>
     public bool OnlyReads { get; init; }
 
@@ -24,10 +26,13 @@ internal sealed class CommandCall(ulong id, ReplyBox box) : Completion
             box.AddRead(reply);
         else
             box.AddResult(reply);
+        hasEnded = true;
     }
 
     public override void Fail(Exception reason)
     {
+        if (Interlocked.Exchange(ref hasEnded, true))
+            return;
         Span?.Fail(reason);
         if (Span is not null)
             Spans.End(Span);
@@ -37,13 +42,16 @@ internal sealed class CommandCall(ulong id, ReplyBox box) : Completion
 
 internal sealed class QueryCall(ulong id, ReplyBox box, Func<IStateMachine, Proto.Reply> answer) : Question
 {
+    private bool hasEnded;
+
     public override void Ask(Protocol.Log.Replica replica)
     {
         try
         {
             var reply = replica.Query(answer);
             reply.Id = id;
-            box.AddRead(reply);
+            if (!Interlocked.Exchange(ref hasEnded, true))
+                box.AddRead(reply);
         }
         catch (Exception e)
         {
@@ -51,5 +59,9 @@ internal sealed class QueryCall(ulong id, ReplyBox box, Func<IStateMachine, Prot
         }
     }
 
-    public override void Fail(Exception reason) => box.Add(new Proto.Reply { Id = id, Failed = CallFailure.ToProto(reason) });
+    public override void Fail(Exception reason)
+    {
+        if (!Interlocked.Exchange(ref hasEnded, true))
+            box.Add(new Proto.Reply { Id = id, Failed = CallFailure.ToProto(reason) });
+    }
 }

@@ -44,6 +44,7 @@ internal sealed class ReceptionistActor(
 
     private readonly Dictionary<IActorRef, ReplyBox> boxes = [];
     private readonly PortCounts counts = PortCounts.Of(Context.System);
+    private readonly uint maxReplyBytes = RemotingCheck.MaxReplyBytes(Context.System);
     private readonly OpenWatches watches = new(node.Platform.Time, check);
     private readonly GatheredCalls gathered = new(node);
     private int uncheckedMessages;
@@ -60,6 +61,8 @@ internal sealed class ReceptionistActor(
 
     protected override void PostStop()
     {
+        foreach (var box in boxes.Values)
+            box.Close();
         watches.EndAll();
         decisions.EndIdleWaits(TimeSpan.Zero);
     }
@@ -151,12 +154,15 @@ internal sealed class ReceptionistActor(
         }));
     }
 
-    private ReplyBox BoxOf(IActorRef caller, ulong number)
+    private ReplyBox BoxOf(IActorRef caller, Proto.Calls calls)
     {
-        if (!boxes.TryGetValue(caller, out var box) || box.Number != number)
+        if (!boxes.TryGetValue(caller, out var box) || box.Number != calls.Caller)
         {
             box?.Close();
-            boxes[caller] = box = new ReplyBox(Self, caller, number, node.Settings.Buffers.Replies.NewPart(), counts);
+            boxes[caller] = box = new ReplyBox(Self, caller, calls.Caller, node.Settings.Buffers.Replies.NewPart(), counts)
+            {
+                MaxBytes = calls.MaxReplyBytes == 0 ? maxReplyBytes : Math.Min(calls.MaxReplyBytes, maxReplyBytes),
+            };
         }
         return box;
     }
@@ -198,7 +204,7 @@ internal sealed class ReceptionistActor(
     /// <param name="refusal">Null: the user is known.</param>
     private void Begin(Proto.Calls calls, User? user, Exception? refusal)
     {
-        var box = BoxOf(Sender, calls.Caller);
+        var box = BoxOf(Sender, calls);
         box.Open += calls.Items.Count;
         box.Taken = calls.Number;
         if (calls.Lineage is null || calls.Cluster is "")
@@ -285,7 +291,7 @@ internal sealed class ReceptionistActor(
                     LeaseAccess.DemandWatch(user, next.Key, next.IsPrefix);
                 watches.Continue(call, next, box, user, after => watched
                     .WatchAsync(next.Key, next.IsPrefix, after, CancellationToken.None, ModeOf(next))
-                    .ConvertAsync(WatchFormat.ToProto));
+                    .ConvertAsync(@event => WatchFormat.ToProto(@event, next.Key, box.MaxBytes)));
                 break;
             case Proto.Call.CallOneofCase.Idle:
                 watches.ContinueIdle(call, box, user);

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.ClientWire;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Limits;
+using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Remoting.Sockets;
 using Proto = Paxos.Actors.Wire.Proto;
@@ -33,6 +34,9 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
 
     public bool IsFull => memory.IsFull;
 
+    /// <summary>The largest reply that fits the frames of both ends. Remoting would drop a larger one.</summary>
+    public uint MaxBytes { get; init; } = uint.MaxValue;
+
     /// <summary>The number of calls that are not answered yet. Only the receptionist uses it.</summary>
     public int Open { get; set; }
 
@@ -47,8 +51,10 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
     }
 
     /// <summary>Adds the answer to a read, or a refusal if the answer is large and too many bytes wait.</summary>
-    public void AddRead(Proto.Reply reply) =>
-        Add(reply.Result.Length <= SendQueue.SmallBytes || !IsFull ? reply : new Proto.Reply { Id = reply.Id, Failed = CallFailure.ToProto(Refuse()) });
+    public void AddRead(Proto.Reply reply) => Add(
+        reply.CalculateSize() > MaxBytes ? Failed(reply.Id, new ArgumentException($"The answer {WhyTooLarge(reply)}"))
+        : reply.Result.Length > SendQueue.SmallBytes && IsFull ? Failed(reply.Id, Refuse())
+        : reply);
 
     /// <summary>
     /// Adds the result of a command that is applied. Calls are admitted before the size of their results is known, so a large result is
@@ -56,13 +62,11 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
     /// </summary>
     public void AddResult(Proto.Reply reply)
     {
-        if (reply.Result.Length > SendQueue.SmallBytes && memory.TotalLoad >= 1 && IsFull)
-        {
-            var lost = new OutcomeUnknownException(
-                $"The command was applied, but its result was dropped because of a memory limit. {Refuse().Message}");
-            reply = new Proto.Reply { Id = reply.Id, Failed = CallFailure.ToProto(lost) };
-        }
-        Add(reply);
+        var loss = reply.CalculateSize() > MaxBytes ? WhyTooLarge(reply)
+            : reply.Result.Length > SendQueue.SmallBytes && memory.TotalLoad >= 1 && IsFull
+                ? $"was dropped because of a memory limit. {Refuse().Message}"
+                : null;
+        Add(loss is null ? reply : Failed(reply.Id, new OutcomeUnknownException($"The command was applied, but its result {loss}")));
     }
 
     /// <summary>Counts a read that is refused because the box is full, and returns its error.</summary>
@@ -106,6 +110,11 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
     /// <summary>Stops counting the replies of this box. The last ones for a caller that is gone are never reported as sent.</summary>
     public void Close() => memory.Close();
 
+    private static Proto.Reply Failed(ulong id, Exception failure) => new() { Id = id, Failed = CallFailure.ToProto(failure) };
+
+    private string WhyTooLarge(Proto.Reply reply) =>
+        $"has {reply.CalculateSize()} bytes, and a client gets at most {MaxBytes} ({RemotingCheck.FrameSetting} of both ends).";
+
     private readonly record struct WaitingReply(Proto.Reply Reply, int Bytes, SendQueue.Position Position);
 
     /// <summary>Runs a call, and adds its reply or its failure.</summary>
@@ -119,7 +128,7 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
         }
         catch (Exception e)
         {
-            reply = new Proto.Reply { Id = id, Failed = CallFailure.ToProto(e) };
+            reply = Failed(id, e);
         }
         // Of these calls, only a range has a result. Decisions and pages of watches are never refused.
         AddRead(reply);

@@ -14,8 +14,10 @@ internal sealed class RoleFailures(KnownValues known, ILoggingAdapter log) : One
     {
         if (child.Path.Name is not (RoleNames.Proposer or RoleNames.Acceptor or RoleNames.Learner or RoleNames.Epochs or RoleNames.Import))
         {
-            log.Error(exception, "A message could not be handled, and was dropped.");
-            return Directive.Resume;
+            // An actor for one list or one retirement has no name, and ends its call when it stops.
+            return child.Path.Name.StartsWith('$') ? Directive.Stop
+                : exception is ActorInitializationException ? Directive.Escalate
+                : Directive.Restart;
         }
         // The state of a failed role may be ahead of its journal, so a new actor reads the journal.
         if (exception is RewriteNeededException)

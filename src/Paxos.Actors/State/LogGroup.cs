@@ -8,6 +8,8 @@ namespace Paxos.Actors.State;
 
 internal sealed class LogGroup : IDisposable
 {
+    private const int MaxNewWatches = 1000;
+
     private readonly CancellationTokenSource ending = new();
     private readonly TaskCompletionSource<IActorRef> client = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private object? lineage;
@@ -15,11 +17,15 @@ internal sealed class LogGroup : IDisposable
     public LogGroup(GroupId group, Func<IStateMachine> newMachine, PaxosSettings settings, Value machineSettings = default)
     {
         Group = group;
+        NewWatches = new(Math.Clamp(settings.Log.Clients.MaxPending / 10, 1, MaxNewWatches), settings.Time);
         NewMachine = newMachine;
         Board = new LogBoard(group, new CatchUp((long)settings.OperationTimeout.TotalMilliseconds, settings.Log.Options.Window), settings.Platform);
         Ended = ending.Token;
         Settings = new ReplicatedSettings(settings.Log.Sessions, machineSettings);
     }
+
+    /// <summary>A new watch needs a read, and the app's own reads must find room beside thousands of these.</summary>
+    public Pace NewWatches { get; }
 
     public GroupId Group { get; }
 

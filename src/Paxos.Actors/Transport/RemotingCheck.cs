@@ -14,7 +14,10 @@ namespace Paxos.Actors.Transport;
 /// <summary>Refuses settings of Akka.Remote with which a node cannot work, and warns of doubtful ones.</summary>
 internal static class RemotingCheck
 {
+    public const string FrameSetting = "akka.remote.dot-netty.tcp.maximum-frame-size";
+
     private const int FrameOverhead = 8 * 1024;
+    private const uint EnvelopeBytes = 2 * 1024;
 
     public static void Check(ExtendedActorSystem system, PaxosSettings settings)
     {
@@ -85,16 +88,22 @@ internal static class RemotingCheck
         }
     }
 
+    /// <summary>Returns the size of the largest reply that a frame of this actor system carries.</summary>
+    public static uint MaxReplyBytes(ActorSystem system) =>
+        (uint)Math.Clamp(FrameOf(system), RegisterCommand.MaxValueBytes + FrameOverhead, int.MaxValue) - EnvelopeBytes;
+
     public static void CheckFrame(ActorSystem system)
     {
         // Remoting drops a larger message, and the sender would never find out.
-        var frame = system.Settings.Config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size") ?? 0;
+        var frame = FrameOf(system);
         if (frame < RegisterCommand.MaxValueBytes + FrameOverhead)
         {
             throw new PaxosConfigurationException(
-                $"The setting akka.remote.dot-netty.tcp.maximum-frame-size is {frame} bytes, but a value of "
+                $"The setting {FrameSetting} is {frame} bytes, but a value of "
                 + $"{RegisterCommand.MaxValueBytes} bytes needs at least {RegisterCommand.MaxValueBytes + FrameOverhead}. "
                 + "Add PaxosExtension.RemotingConfig() to the app's configuration as a fallback. It sets this and more.");
         }
     }
+
+    private static long FrameOf(ActorSystem system) => system.Settings.Config.GetByteSize(FrameSetting) ?? 0;
 }

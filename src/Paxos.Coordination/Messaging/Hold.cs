@@ -188,7 +188,7 @@ internal sealed class Hold(HoldRequest first, Requester firstRequester, GatewayC
                 gateway.Post(Pursue);
                 return;
             }
-            catch (Exception e) when (Outages.MayPass(gateway.Paxos, e))
+            catch (Exception e) when (Outages.IsOutage(gateway.Paxos, e))
             {
                 // Actors usually ask before their node has formed.
                 if (!hasWarned && e is not NotAppliedException { Reason: NotAppliedReason.Forming })

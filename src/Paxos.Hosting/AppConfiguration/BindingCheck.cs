@@ -41,11 +41,12 @@ internal sealed class BindingCheck
     private readonly HashSet<Setting> singlesRead = [];
     private readonly Dictionary<SettingLayer, string> misfits = [];
 
-    // Nulls, documents of which no child was read, and single values whose children were asked for. In a second run, these get a
-    // made-up value or child, which shows what the reader wants there.
+    // Nulls, and documents of which no child was read. In a second run they get a made-up value, which shows what the reader wants.
     private readonly HashSet<string> suspects = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> listed = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> searched = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, SettingPlace> unlisted = new(StringComparer.OrdinalIgnoreCase);
+    private bool hasListedSingle;
     private bool isSecondRun;
     private (string Path, SettingPlace? Place, bool IsListing) last = ("", null, false);
 
@@ -79,6 +80,7 @@ internal sealed class BindingCheck
             misfits.TryAdd(misfit, path);
         if (isSecondRun)
             return suspects.Contains(path) ? MakeUpValue(path, place) : null;
+        unlisted.Remove(parent);
         if (!place.Exists)
         {
             if (suspects.Contains(parent))
@@ -88,6 +90,9 @@ internal sealed class BindingCheck
         suspects.Remove(parent);
         if (place.Top is { IsSingle: true } top)
             singlesRead.Add(top.Setting);
+        // Code from the binder's source generator does not list the children of a path for which it wants a single value.
+        if (!IsOnlyBinder && place.Top is { Setting.Children.Count: > 0 } && !listed.Contains(path))
+            unlisted[path] = place;
         if (place.Top is not { Setting: { Children: null, Value: not null } } && focus?.Overlaps(path) != false)
             suspects.Add(path);
         return null;
@@ -96,13 +101,17 @@ internal sealed class BindingCheck
     /// <summary>Returns the keys that the reader gets instead of all, or null.</summary>
     public IEnumerable<string>? OnListing(string path, SettingPlace place, IEnumerable<string> earlier)
     {
-        if (WasJustListed(path) is { } listed)
-            faults.Add(WrongKind(listed, path));
+        if (WasJustListed(path) is { } again)
+            faults.Add(WrongKind(again, path));
+        listed.Add(path);
         var followsValue = !last.IsListing && path.Equals(last.Path, StringComparison.OrdinalIgnoreCase);
         last = (path, followsValue ? place : null, IsListing: true);
         unlisted.Remove(path);
-        if (followsValue && !isSecondRun && place.Top is { IsSingle: true } single)
-            _ = IsOnlyBinder ? faults.Add(WrongKind(single, path)) : suspects.Add(path);
+        if (place.Top is { IsSingle: true } single)
+        {
+            misfits.TryAdd(single, path);
+            hasListedSingle |= followsValue;
+        }
         // The binder reads no property of an object that has no child.
         if (isSecondRun && followsValue && place.Top is { IsSingle: true } or { Setting: { IsArray: true, Children.Count: 0 } })
             return [AnyChild];
@@ -124,7 +133,9 @@ internal sealed class BindingCheck
     }
 
     private static ConfigurationFault WrongKind(SettingLayer layer, string path) => new(
-        $"It has {(layer.IsSingle ? "a single value" : "an array")}, but the options need an object or a collection for '{path}'.",
+        layer.IsSingle
+            ? $"It has a single value where the options need an object or a collection. They read '{path}'."
+            : $"It has an array where the options need an object. They read '{path}'.",
         layer.Register.Id,
         FaultKind.Value);
 
@@ -138,8 +149,8 @@ internal sealed class BindingCheck
     private string? MakeUpValue(string path, SettingPlace place)
     {
         // Only a type that takes null takes an empty text.
-        if (place.Top is { Setting.Children: null } single)
-            return single.Setting.Value ?? "";
+        if (place.Top is { Setting.Children: null })
+            return "";
         // Other code may only ask whether the section exists.
         if (IsOnlyBinder || searched.Contains(path))
             unlisted[path] = place;
@@ -150,7 +161,7 @@ internal sealed class BindingCheck
     {
         if (new OptionsRead(newest, revision) { Check = this, IsKept = false }.Run(bind).Failure is { } failure)
             OnFailure(failure, scope: "");
-        if (suspects.Count > 0)
+        if (suspects.Count > 0 || hasListedSingle)
         {
             isSecondRun = true;
             new OptionsRead(newest, revision) { Check = this, IsKept = false }.Run(bind);

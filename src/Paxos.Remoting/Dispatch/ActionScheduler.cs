@@ -12,11 +12,11 @@ internal abstract class ActionScheduler(Config config, ILoggingAdapter log) : Sc
     protected abstract void Schedule(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable);
 
     protected override void InternalScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Schedule(delay, interval: null, () => receiver.Tell(message, sender), cancelable);
+        Schedule(delay, interval: null, () => Deliver(receiver, message, sender), cancelable);
 
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Schedule(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
+        Schedule(initialDelay, interval, () => Deliver(receiver, message, sender), cancelable);
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
         Schedule(delay, interval: null, action, cancelable);
@@ -29,4 +29,18 @@ internal abstract class ActionScheduler(Config config, ILoggingAdapter log) : Sc
 
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
         Schedule(initialDelay, interval, action.Run, cancelable);
+
+    // Akka's scheduler exempts a message for a local actor from akka.actor.serialize-messages, with a wrapper that is not public.
+    private static void Deliver(ICanTell receiver, object message, IActorRef sender)
+    {
+        if (receiver is ActorRefWithCell { Underlying: ActorCell { System.Settings.SerializeAllMessages: true } cell }
+            && cell.GetType() == typeof(ActorCell))
+        {
+            cell.Dispatcher.Dispatch(cell, new Envelope(message, sender ?? cell.System.DeadLetters));
+        }
+        else
+        {
+            receiver.Tell(message, sender);
+        }
+    }
 }

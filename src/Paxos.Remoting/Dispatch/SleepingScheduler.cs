@@ -70,6 +70,7 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
     private void Add(Alarm alarm, TimeSpan from, TimeSpan delay)
     {
         var due = from.Ticks + Math.Min(delay.Ticks, long.MaxValue / 2);
+        alarm.Exact = TimeSpan.FromTicks(due);
         (alarm.Due, alarm.Number) = (TimeSpan.FromTicks((due + tick - 1) / tick * tick), ++lastNumber);
         alarms.Add(alarm);
         if (alarm.Due >= sleepsUntil)
@@ -109,7 +110,7 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
                 due.Add(alarm);
                 // After a pause of the process, a repeated timer fires once, and not once for each interval that has passed.
                 if (alarm.Interval is { } interval)
-                    Add(alarm, now - alarm.Due < interval ? alarm.Due : now, interval);
+                    Add(alarm, alarm.Exact + interval > now ? alarm.Exact : now, interval);
                 else
                     alarm.Registration.Unregister();
             }
@@ -123,6 +124,9 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
     private sealed class Alarm(SleepingScheduler owner, TimeSpan? interval, Action action, CancellationToken cancelled)
     {
         public TimeSpan Due { get; set; }
+
+        /// <summary>Before the rounding, which would otherwise lengthen each interval.</summary>
+        public TimeSpan Exact { get; set; }
 
         public long Number { get; set; }
 
@@ -153,6 +157,11 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
             catch (Exception e)
             {
                 owner.Log.Error(e, "A timer has failed.");
+                // Akka's scheduler ends such a timer too. A shortage of memory is no fault of the action, and heartbeats must outlast it.
+                if (e is OutOfMemoryException)
+                    return;
+                Remove();
+                Registration.Unregister();
             }
         }
     }

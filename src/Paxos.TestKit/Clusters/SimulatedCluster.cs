@@ -230,7 +230,8 @@ public sealed class SimulatedCluster : IAsyncDisposable
         var address = $"paxos.address = \"{VirtualCluster.AddressOf(node)}\"";
         var isFounder = defaults.Contains($".members.{node}.", StringComparison.Ordinal);
         machine.NewApp ??= NewApp;
-        var started = cluster.StartNode(machine, Settings(more, isFounder ? "" : address), machine.Setup ?? setup);
+        var own = isFounder ? Settings(more, "") : Settings($"{Joins}\n{more}", address);
+        var started = cluster.StartNode(machine, own, machine.Setup ?? setup);
         systemName = System(node).Name;
         if (machine.NewApp is not null)
             hostedName = started.Settings.Cluster;
@@ -243,7 +244,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public PaxosExtension Join(string node, string more = "")
     {
         Add(node, hasDisk: true);
-        return Start(node, $"{Joins}\n{more}");
+        return Start(node, more);
     }
 
     /// <summary>Starts an app that is not a member, or starts it again. Its contacts are all nodes.</summary>

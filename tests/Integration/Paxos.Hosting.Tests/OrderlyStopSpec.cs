@@ -124,9 +124,18 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_shutdown_does_not_wait_for_a_service_that_waits_for_it()
+    public async Task A_service_that_only_observes_the_end_of_the_actor_system_can_still_write()
     {
-        var app = Build(isClient: false, "akka.coordinated-shutdown.phases.paxos-earlier-services.timeout = 1h", services => services
+        var app = Build(isClient: false, Patient, services => services.Insert(0, ServiceDescriptor.Singleton<IHostedService, Observer>()));
+        await StartAsync(app);
+        await app.StopAsync(Ct).WaitAsync(Bound, Ct);
+        Assert.True(app.Services.GetServices<IHostedService>().OfType<Observer>().Single().HasWritten);
+    }
+
+    [Fact]
+    public async Task The_timeout_ends_the_wait_for_a_service_that_waits_for_the_shutdown()
+    {
+        var app = Build(isClient: false, "akka.coordinated-shutdown.phases.paxos-earlier-services.timeout = 300ms", services => services
             .Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan)
             .Insert(0, ServiceDescriptor.Singleton<IHostedService, Terminator>()));
         await StartAsync(app);
@@ -185,6 +194,24 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
             await paxos.Register<string>($"stopped/{name}").WriteAsync("", held.Lost);
             lock (stopped)
                 stopped.Add(name);
+        }
+    }
+
+    private sealed class Observer(ActorSystem system, IPaxos paxos) : IHostedService
+    {
+        public bool HasWritten { get; private set; }
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public async Task StopAsync(CancellationToken cancellationToken)
+        {
+            // The spec stops each host once more at its end.
+            if (HasWritten)
+                return;
+            var ended = system.WhenTerminated.ContinueWith(_ => { }, TaskScheduler.Default);
+            await Task.WhenAny(ended, Task.Delay(TimeSpan.FromSeconds(1), cancellationToken));
+            await paxos.Register<int>("last").WriteAsync(1, cancellationToken);
+            HasWritten = true;
         }
     }
 

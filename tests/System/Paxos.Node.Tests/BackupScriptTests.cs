@@ -65,6 +65,27 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [InlineData("default", true)]
+    [InlineData("pending", false)]
+    public async Task The_old_file_is_kept_if_it_has_a_group_that_the_new_backup_lacks(string omitted, bool isKept)
+    {
+        using var fresh = new MemoryStream();
+        fresh.Write(Released);
+        using (var archive = new ZipArchive(fresh, ZipArchiveMode.Update, leaveOpen: true))
+        {
+            using var list = archive.CreateEntry(Actors.Backups.BackupContents.OmittedEntry).Open();
+            list.Write(Actors.Backups.BackupContents.EncodeOmitted([omitted]));
+        }
+        await File.WriteAllBytesAsync(directory["old"], Released);
+        var endpoint = await ServeAsync((stream, ct) => stream.WriteAsync(fresh.ToArray(), ct).AsTask());
+
+        var run = await CommandLineRun.Of("backup", directory["old"], "--overwrite", "--endpoints", endpoint);
+
+        Assert.Equal((isKept ? 1 : 0, isKept), (run.ExitCode, run.Error.Contains("lacks the data of default", StringComparison.Ordinal)));
+        Assert.Equal(isKept ? Released : fresh.ToArray(), await File.ReadAllBytesAsync(directory["old"]));
+    }
+
+    [Theory]
     [Trait("Tier", "ci")]
     [InlineData("backup", "-")]
     [InlineData("restore", "-", "--replace", "--id", "a", "--data", "no-such-folder")]

@@ -14,8 +14,10 @@ using Paxos.Remoting;
 namespace Paxos.Actors.Log;
 
 /// <summary>Serves the calls for one log of this node. Each call gets exactly one answer, by its deadline.</summary>
-internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
+internal sealed class LogClientActor : RestartingActor, IWithTimers, IHost
 {
+    private const string WhyAbandoned = "The node stopped, or met an error, before it answered.";
+
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeContext node;
@@ -31,6 +33,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     // In order of the deadlines, because all calls have the same timeout.
     private readonly Queue<(TimeSpan Deadline, ulong Call)> deadlines = new();
+
+    // The calls that have left their table during this message, and may not have their outcome yet.
+    private readonly List<object> inHand = [];
     private LogOpened? open;
 
     // Read once per message.
@@ -56,14 +61,53 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     protected override void PostStop()
     {
+        node.PendingBytes.Add(-countedBytes);
+        node.Board.Memory.Calls.Add(-countedCalls);
         versions.Close();
-        foreach (var command in commands.Values)
-            command.Done.Fail(new OutcomeUnknownException("The node stopped before it answered. The command may have been applied."));
-        foreach (var read in reads.Values)
-            read.Read.Question.Fail(new NotAppliedException(NotAppliedReason.NoQuorum, "The node stopped before it answered."));
+        Abandon(new LogBatch([.. commands.Values.Select(each => each.Done), .. reads.Values.Select(each => each.Read), .. inHand]));
     }
 
-    protected override void OnReceive(object message)
+    protected override void PostRestart(Exception reason)
+    {
+        client.OnApplied(board.Applied, effects);
+        base.PostRestart(reason);
+    }
+
+    protected override Type? KindOfFact(object message) => message switch
+    {
+        Delivery { Message: LeaderIs or ReadRoute } route => route.Message.GetType(),
+        LogOpened => typeof(LogOpened),
+        _ => null,
+    };
+
+    // A second outcome for a call is ignored.
+    protected override void Abandon(object message)
+    {
+        switch (message)
+        {
+            case LogBatch batch:
+                foreach (var call in batch.Calls)
+                    Abandon(call);
+                break;
+            case LogCommand { Done: var done }:
+                Abandon(done);
+                break;
+            case SessionCommand { Done: var done }:
+                Abandon(done);
+                break;
+            case Completion done:
+                done.Fail(new OutcomeUnknownException($"{WhyAbandoned} The command may have been applied."));
+                break;
+            case LogRead read:
+                read.Question.Fail(new NotAppliedException(NotAppliedReason.NoQuorum, WhyAbandoned));
+                break;
+            case Watch watch:
+                watch.Watcher.End(new NotAppliedException(NotAppliedReason.NoQuorum, WhyAbandoned));
+                break;
+        }
+    }
+
+    protected override void Handle(object message)
     {
         now = node.Now;
         ReleaseCommands();
@@ -115,6 +159,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         }
         outbox.Add(effects, this);
         effects.Clear();
+        inHand.Clear();
         CountBytes();
         if (open is not null)
             open.Log.Board.Reported.Counts.PendingCalls = commands.Count + reads.Count;
@@ -165,7 +210,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     private void ReleaseWaiting()
     {
-        foreach (var call in versions.Release())
+        var released = versions.Release();
+        inHand.AddRange(released);
+        foreach (var call in released)
         {
             // The log must look back for a copy of the call over the wait too.
             OnCall(call is LogCommand { RepeatedWithinMs: > 0 } repeated
@@ -358,27 +405,43 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         open?.Log.Board.Reported.Counts.Ended(told);
         switch (told)
         {
-            case CallCompleted m when commands.Remove(m.CallId, out var command):
+            case CallCompleted m when TryTakeCommand(m.CallId, out var command):
                 open!.Log.Times.Completed(command.Since);
                 node.Board.Reported.Calls.Wrote(command.Since);
                 Complete(command.Done, m.Result);
                 break;
-            case CallNotApplied m when commands.Remove(m.CallId, out var command):
+            case CallNotApplied m when TryTakeCommand(m.CallId, out var command):
                 command.Done.Fail(NotApplied(m.Reason));
                 break;
-            case CallUnknown m when commands.Remove(m.CallId, out var command):
+            case CallUnknown m when TryTakeCommand(m.CallId, out var command):
                 command.Done.Fail(new OutcomeUnknownException(
                     "The command was sent, but no answer came in time. It may have been applied, or may be applied later."
                     + node.Board.Reported.QuarantineCause));
                 break;
-            case ReadReady m when reads.Remove(m.CallId, out var read):
+            case ReadReady m when TryTakeRead(m.CallId, out var read):
                 node.Board.Reported.Calls.Read(read.Since);
                 open!.Supervisor.Tell(new LocalQuery(read.Read.Question, m.Slot));
                 break;
-            case ReadFailed m when reads.Remove(m.CallId, out var read):
+            case ReadFailed m when TryTakeRead(m.CallId, out var read):
                 read.Read.Question.Fail(Refusal() ?? Unanswered(m.Reason, read.Since));
                 break;
         }
+    }
+
+    private bool TryTakeCommand(ulong call, out (Completion Done, long Since) command)
+    {
+        if (!commands.Remove(call, out command))
+            return false;
+        inHand.Add(command.Done);
+        return true;
+    }
+
+    private bool TryTakeRead(ulong call, out (LogRead Read, long Since) read)
+    {
+        if (!reads.Remove(call, out read))
+            return false;
+        inHand.Add(read.Read);
+        return true;
     }
 
     private void Complete(Completion command, Result result)

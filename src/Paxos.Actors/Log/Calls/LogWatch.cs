@@ -37,7 +37,7 @@ internal sealed class LogWatch<TEvent>(
     LogCalls calls, LogGroup group, TimeProvider time, Func<ulong?, BufferedWatcher<TEvent>> create, WatchMode mode)
     where TEvent : class
 {
-    // A group may refuse a watch at once. Without a delay, the retries would keep a thread busy until the group recovers.
+    // A group may refuse a read at once. Without a delay, the retries would keep a thread busy until the group recovers.
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     // A watcher is lost if an actor on its way stops.
@@ -85,6 +85,7 @@ internal sealed class LogWatch<TEvent>(
     {
         if (group.Ended.IsCancellationRequested)
             throw Ended();
+        await group.NewWatches.EnterAsync(ct).ConfigureAwait(false);
         try
         {
             watcher.NotBefore = mode.IsLocal ? seen
@@ -98,13 +99,17 @@ internal sealed class LogWatch<TEvent>(
         {
             return false;
         }
-        catch (NotAppliedException e) when (MayPass(e.Reason))
+        catch (NotAppliedException e) when (Retries.MayPass(e, calls.Sessions, waitsForStart: mode.Patience is null))
         {
             if (time.GetElapsedTime(since) >= mode.Patience)
                 throw new NotAppliedException(e.Reason, $"This node cannot get the current state. {e.Message}");
+            await group.NewWatches.PauseAsync(ct).ConfigureAwait(false);
+            return false;
         }
-        await Task.Delay(RetryAfter, time, ct).ConfigureAwait(false);
-        return false;
+        finally
+        {
+            group.NewWatches.Leave();
+        }
     }
 
     // Only a quorum can tell a number of another cluster from one that this node has yet to apply. No event waits for the answer.
@@ -138,13 +143,6 @@ internal sealed class LogWatch<TEvent>(
             throw new NotAppliedException(NotAppliedReason.NoQuorum, "No quorum has answered in time. Watch at another node.");
         }
     }
-
-    private bool MayPass(NotAppliedReason reason) => reason switch
-    {
-        NotAppliedReason.NoQuorum or NotAppliedReason.Overloaded => !group.Ended.IsCancellationRequested,
-        NotAppliedReason.Forming => mode.Patience is null,
-        _ => false,
-    };
 
     private sealed class IndexQuestion : AwaitedQuestion<ulong>
     {

@@ -40,14 +40,10 @@ internal static class SessionWithdrawal
             {
                 return await calls.SendAsync(command, ct).ConfigureAwait(false);
             }
-            catch (PaxosException e) when (MayPass(e))
+            catch (PaxosException e) when (Retries.MayPass(e, calls.Sessions, isOfSession: true))
             {
                 await Task.Delay(PauseBeforeRetry, calls.Sessions.Platform.Time, ct).ConfigureAwait(false);
             }
         }
     }
-
-    private static bool MayPass(PaxosException failure) => failure
-        is OutcomeUnknownException
-        or NotAppliedException { Reason: NotAppliedReason.NoQuorum or NotAppliedReason.Forming or NotAppliedReason.Overloaded };
 }

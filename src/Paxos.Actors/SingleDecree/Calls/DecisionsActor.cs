@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
@@ -18,7 +19,7 @@ internal sealed record GroupOpened(GroupContext Group, IActorRef Roles) : INoSer
 /// <summary>
 /// Gives the calls for decisions to a proposer on this node or another one. Each call gets exactly one answer, by its deadline.
 /// </summary>
-internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTimers
+internal sealed class DecisionsActor(NodeContext node) : RestartingActor, IWithTimers
 {
     // At the deadline, the proposer is asked whether the value may be chosen. If it is silent for this long, it has lost the call.
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
@@ -42,12 +43,36 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
 
     // Random, so that a late answer from before a restart matches no new call.
     private ulong lastCall = unchecked((ulong)node.Platform.Random.NextInt64(long.MinValue, long.MaxValue));
+
+    // The last call before the current message.
+    private ulong callBefore;
     private uint turn;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void OnReceive(object message)
+    protected override void PostStop()
     {
+        foreach (var (id, call) in pending)
+        {
+            Withdraw(id, call);
+            Reply(call.Caller, Interrupted(call.Request));
+        }
+    }
+
+    protected override Type? KindOfFact(object message) => message is GroupOpened ? typeof(GroupOpened) : null;
+
+    // Each way to handle a request ends with its reply, or with its entry in the table or in the mailbox of a role.
+    protected override void Abandon(object message)
+    {
+        if (message is LongCall call)
+            call.End(Interrupted(call.Request));
+        else if (message is Decision.Request request && !(lastCall != callBefore && pending.ContainsKey(lastCall)))
+            Sender.Tell(Interrupted(request));
+    }
+
+    protected override void Handle(object message)
+    {
+        callBefore = lastCall;
         switch (message)
         {
             case GroupOpened opened:
@@ -258,7 +283,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
 
     private void End(ulong call, Decision.Response response)
     {
-        if (!pending.Remove(call, out var ended))
+        if (!pending.TryGetValue(call, out var ended))
             return;
         pendingBytes -= SizeOf(ended.Request);
         Withdraw(call, ended);
@@ -276,7 +301,12 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         else if (response is Decision.Failed { Failure: Decision.Failure.NoQuorum or Decision.Failure.OutcomeUnknown } unanswered)
             response = unanswered with { Message = unanswered.Message + node.Board.Reported.QuarantineCause };
         Reply(ended.Caller, response);
+        pending.Remove(call);
     }
+
+    private static Decision.Failed Interrupted(Decision.Request request) => request is Decision.Decide or Decision.Retire
+        ? new(request.Name, Decision.Failure.OutcomeUnknown, "The node stopped, or met an error. The request may still take effect.")
+        : new(request.Name, Decision.Failure.NoQuorum, "The node stopped, or met an error, before it answered. Ask again.");
 
     private bool IsFull => !node.Board.Disk.HasRoom(node.Self.Id);
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Limits;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Wire;
@@ -17,7 +18,7 @@ namespace Paxos.Actors.SingleDecree;
 /// one question for all names. A read finishes such an instance.
 /// </remarks>
 /// <param name="decisions">Answers a <see cref="Decision.Read"/>.</param>
-internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : UntypedActor, IWithTimers
+internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : RestartingActor, IWithTimers
 {
     /// <summary>Tells the actor that it may have missed a value.</summary>
     public static readonly object ReadAgain = new Signal();
@@ -25,6 +26,7 @@ internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : Unty
     // The objects of a call and its caller's task, and their entries in the tables here or of a client.
     private const int WaitBytes = 640;
     private const int ReadsAtOnce = 64;
+    private const string WhyRestarted = "The node has met an error. Wait again.";
 
     private static readonly Signal Round = new();
 
@@ -51,15 +53,18 @@ internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : Unty
 
     public static Props Props(GroupContext group, IActorRef decisions) => LocalProps.Create(() => new WaitsActor(group, decisions));
 
-    protected override void PostStop()
+    protected override void PostStop() =>
+        FailAll(Decision.Failure.NotMember, group.Node.Board.Refusal?.Message ?? "This node has stopped.");
+
+    protected override void PreRestart(Exception reason, object message) => FailAll(Decision.Failure.NoQuorum, WhyRestarted);
+
+    protected override void Abandon(object message)
     {
-        memory.Close();
-        var why = group.Node.Board.Refusal?.Message ?? "This node has stopped.";
-        foreach (var call in byName.Values.SelectMany(calls => calls))
-            call.Fail(Decision.Failure.NotMember, why);
+        if (message is LongCall call && byName.GetValueOrDefault(call.Request.Name)?.Contains(call) != true)
+            call.Fail(Decision.Failure.NoQuorum, WhyRestarted);
     }
 
-    protected override void OnReceive(object message)
+    protected override void Handle(object message)
     {
         switch (message)
         {
@@ -95,6 +100,13 @@ internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : Unty
                 break;
         }
         Read();
+    }
+
+    private void FailAll(Decision.Failure failure, string why)
+    {
+        memory.Close();
+        foreach (var call in byName.Values.SelectMany(calls => calls))
+            call.Fail(failure, why);
     }
 
     private void Add(LongCall call)
@@ -139,8 +151,8 @@ internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : Unty
     {
         foreach (var call in byName.GetValueOrDefault(response.Name)?.ToList() ?? [])
         {
-            Remove(call);
             call.End(response);
+            Remove(call);
         }
     }
 

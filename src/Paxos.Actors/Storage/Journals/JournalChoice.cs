@@ -16,10 +16,9 @@ internal readonly record struct JournalChoice(string Plugin, bool WantsSegments)
     /// <summary>The section of Akka.Persistence.Sql.</summary>
     public const string SqlSection = "paxos.journal";
 
-    public static JournalChoice Of(ActorSystem system, PaxosSettings settings, DataDirectory directory) => settings.JournalPlugin switch
+    public static JournalChoice Of(ActorSystem system, PaxosSettings settings) => settings.JournalPlugin switch
     {
         "" when IsSqlConfigured(system) => new(SqlSection, WantsSegments: false),
-        "" when HasOnlySqliteFile(directory) => new(SqlSection, WantsSegments: true),
         "" or SegmentJournal.Section => new(SqliteJournal.Section, WantsSegments: true),
         var named => new(named, WantsSegments: false),
     };
@@ -27,10 +26,6 @@ internal readonly record struct JournalChoice(string Plugin, bool WantsSegments)
     // These settings may say where the records are, so they must apply.
     private static bool IsSqlConfigured(ActorSystem system) => system.Settings.Config.GetConfig(SqlSection) is var section
         && (AppDataOptions.AreNamedFor(system, section) || Differs(section.Root, PaxosSettings.Defaults().GetValue(SqlSection)));
-
-    // The file does not say which plugin has written it, and a node from before 0.5.0 without the setting ran on Akka.Persistence.Sql.
-    private static bool HasOnlySqliteFile(DataDirectory directory) =>
-        directory.IsFormed && File.Exists(directory.JournalFile) && !Directory.Exists(directory.SegmentDirectory);
 
     // An app may repeat the defaults, for example with DefaultConfig, so the values must be compared.
     private static bool Differs(HoconValue given, HoconValue? byDefault) => given.GetObject() is { } section

@@ -17,7 +17,7 @@ internal static class JournalSetup
     /// <exception cref="PaxosConfigurationException">The node must not start with this journal.</exception>
     public static NodeJournal Open(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory, bool isSimulated)
     {
-        var choice = JournalChoice.Of(system, settings, directory);
+        var choice = JournalChoice.Of(system, settings);
         var plugin = ReadSection(system, settings, directory, choice.Plugin);
         if (IsInDirectory(system, plugin, directory))
             return JournalInDirectory.Open(system, settings, directory, plugin, choice.WantsSegments);

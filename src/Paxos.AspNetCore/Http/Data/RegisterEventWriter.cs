@@ -60,8 +60,9 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix)
             : WriteAsync(Format(id, name, document), ct);
     }
 
+    // The SseParser of .NET takes an id at once. If the id came first, a watch would resume behind an event that has broken off.
     private static string Format(string id, string name, RegisterDocument document) =>
-        $"{id}event: {name}\ndata: {JsonSerializer.Serialize(document, DataJson.Http.RegisterDocument)}\n\n";
+        $"event: {name}\ndata: {JsonSerializer.Serialize(document, DataJson.Http.RegisterDocument)}\n{id}\n";
 
     /// <param name="frame">The whole event, but with an empty value.</param>
     private async Task WriteInPiecesAsync(string frame, ReadOnlyMemory<byte> value, CancellationToken ct)

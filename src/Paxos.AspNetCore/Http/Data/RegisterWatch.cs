@@ -20,6 +20,7 @@ internal sealed class RegisterWatch(Func<IRegisterStore> registers, Func<bool> h
 
     // An election takes less time, so the client should watch another node.
     private static readonly TimeSpan MaxWithoutLeader = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(3);
 
     public async Task<Problem?> HandleAsync(HttpContext context, string keyOrPrefix, bool isPrefix, bool isLocal)
     {
@@ -36,21 +37,28 @@ internal sealed class RegisterWatch(Func<IRegisterStore> registers, Func<bool> h
         if (next.IsFaulted)
             await next;
         Streaming.Begin(context.Response, ContentType);
+        var led = time.GetTimestamp();
         try
         {
             await context.Response.Body.FlushAsync(ended.Token);
-            var led = time.GetTimestamp();
-            while (await next)
+            while (true)
             {
+                // A client's watch has no events during an outage, not even for progress.
+                while (!next.IsCompleted)
+                {
+                    await ((Task)next).WaitAsync(CheckInterval, time, CancellationToken.None)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    if (!next.IsCompleted)
+                        CheckLeader(mayEnd: true);
+                }
+                if (!await next)
+                    break;
                 if (Caller.Of(context)?.Loss() is { } loss)
                 {
                     await writer.WriteCommentAsync(loss.Message, ended.Token);
                     break;
                 }
-                if (hasLeader())
-                    led = time.GetTimestamp();
-                else if (events.Current.Kind == RegisterEventKind.Progress && time.GetElapsedTime(led) >= MaxWithoutLeader)
-                    throw NoLeader();
+                CheckLeader(mayEnd: events.Current.Kind == RegisterEventKind.Progress);
                 await writer.WriteAsync(events.Current, ended.Token);
                 next = events.MoveNextAsync().AsTask();
                 // Events that arrive together are sent together.
@@ -74,6 +82,14 @@ internal sealed class RegisterWatch(Func<IRegisterStore> registers, Func<bool> h
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         return null;
+
+        void CheckLeader(bool mayEnd)
+        {
+            if (hasLeader())
+                led = time.GetTimestamp();
+            else if (mayEnd && time.GetElapsedTime(led) >= MaxWithoutLeader)
+                throw NoLeader();
+        }
     }
 
     private static NotAppliedException NoLeader() => new(

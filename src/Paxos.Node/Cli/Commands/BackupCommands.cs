@@ -71,10 +71,9 @@ internal static class BackupCommands
         try
         {
             outcome = await client.FetchAsync(target.Draft, ct);
-            if (outcome.Answer is Answer.Copied { Summary.IsPossiblyIncomplete: true } && File.Exists(path))
+            if (outcome.Answer is Answer.Copied copied && File.Exists(path) && WhatWouldBeLost(copied.Summary, path) is { } lack)
             {
-                await run.Error.WriteLineAsync(
-                    $"{run.Name}: {path} was kept, because this backup may lack the last writes. Save it under another name.");
+                await run.Error.WriteLineAsync($"{run.Name}: {path} was kept, because this backup {lack}. Save it under another name.");
                 return ExitCode.Refused;
             }
             if (outcome.Answer is Answer.Copied)
@@ -102,6 +101,27 @@ internal static class BackupCommands
             ? JsonSerializer.Serialize(report, TerminalJson.Indented.BackupReport)
             : string.Create(CultureInfo.InvariantCulture, $"{path ?? "standard output"}: {report.Bytes} bytes with {Describe(summary)}."));
         return ExitCode.Done;
+    }
+
+    private static string? WhatWouldBeLost(BackupSummary fresh, string oldFile)
+    {
+        if (fresh.IsPossiblyIncomplete)
+            return "may lack the last writes";
+        if (fresh.OmittedGroups is [])
+            return null;
+        // If the old backup lacks these groups too, a schedule must be able to go on.
+        IEnumerable<string> lacking = fresh.OmittedGroups;
+        using var stream = File.OpenRead(oldFile);
+        try
+        {
+            using var old = BackupFile.Open(stream);
+            lacking = [.. lacking.Intersect(old.Contents.Groups)];
+        }
+        catch (InvalidDataException)
+        {
+            // A damaged file may still be the only copy of these groups.
+        }
+        return lacking.Any() ? $"lacks the data of {string.Join(", ", lacking)}" : null;
     }
 
     /// <param name="file">Null: the user has typed <c>-</c>.</param>

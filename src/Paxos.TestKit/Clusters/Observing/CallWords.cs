@@ -32,8 +32,14 @@ internal static class CallWords
         _ => Cut(answer),
     };
 
-    public static string Failure(Exception failure) =>
-        failure.GetType().Name + (failure is NotAppliedException { Reason: var reason } ? $" ({reason})" : "");
+    public static string Failure(Exception failure) => failure switch
+    {
+        NotAppliedException { Reason: var reason } => $"{nameof(NotAppliedException)} ({reason})",
+        // An app never gets these exceptions.
+        _ when failure.GetType() is { IsVisible: false } type && type.Assembly == typeof(PaxosException).Assembly =>
+            "not applied, so the library decides whether to repeat it",
+        _ => failure.GetType().Name,
+    };
 
     private static string Request(object request) => request switch
     {

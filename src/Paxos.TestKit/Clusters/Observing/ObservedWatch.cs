@@ -21,12 +21,15 @@ internal sealed class ObservedWatch<T>(string name, VirtualProcess process, Proc
     // True from a missed change to the end of its reset.
     private bool isInjecting;
 
+    // The stream of a client ends when it leaves its member.
+    private bool hasEnded;
+
     public async IAsyncEnumerable<T> ReadAsync(
         IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen, [EnumeratorCancellation] CancellationToken ct = default)
     {
         try
         {
-            for (var source = events; ; source = reopen())
+            for (var source = events; !hasEnded; source = reopen())
             {
                 var reader = source.GetAsyncEnumerator(ct);
                 await using var closing = reader.ConfigureAwait(false);
@@ -50,13 +53,14 @@ internal sealed class ObservedWatch<T>(string name, VirtualProcess process, Proc
         _ => throw new UnreachableException(),
     };
 
-    // Returns false if the watch must begin again.
+    // Returns false if the watch must begin again, or the stream has ended.
     private async Task<bool> TryReadAsync(IAsyncEnumerator<T> reader, CancellationToken ct)
     {
         try
         {
-            if (!await reader.MoveNextAsync().ConfigureAwait(false))
-                throw new UnreachableException("A watch ends only with an exception.");
+            hasEnded = !await reader.MoveNextAsync().ConfigureAwait(false);
+            if (hasEnded)
+                return false;
             var next = ItemOf(reader.Current);
             // A local watch of a client may have begun again at a member that is behind, and a watch never goes back in time.
             if (faults.PendingResets.ContainsKey(this) && next.Revision < last!.Revision)

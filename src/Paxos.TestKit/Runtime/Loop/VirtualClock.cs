@@ -26,13 +26,23 @@ internal sealed class VirtualClock(VirtualProcess process) : TimeProvider
     /// <summary>Sets the wall clock forward or back. Timestamps and timers do not change.</summary>
     public void Shift(TimeSpan by) => wallAtRateChange += by;
 
-    public override long GetTimestamp() => ticksAtRateChange + TicksSinceRateChange;
+    /// <summary>Lets a test throw in the middle of the code that reads this clock, or sets a timer.</summary>
+    public Action? OnUse { get; set; }
+
+    public override long GetTimestamp()
+    {
+        OnUse?.Invoke();
+        return ticksAtRateChange + TicksSinceRateChange;
+    }
 
     public override DateTimeOffset GetUtcNow() => wallAtRateChange.AddTicks(TicksSinceRateChange);
 
     /// <summary>Runs an action of the process after a time on this clock.</summary>
-    public void After(TimeSpan delay, Action action) =>
+    public void After(TimeSpan delay, Action action)
+    {
+        OnUse?.Invoke();
         process.Loop.Post(TimeSpan.FromTicks((long)Math.Ceiling(Math.Min(delay.Ticks / Rate, long.MaxValue / 2))), new Step(process, action));
+    }
 
     /// <summary>Waits for exactly this time. <see cref="Task.Delay(TimeSpan)"/> would round it to milliseconds.</summary>
     public Task DelayAsync(TimeSpan delay)

@@ -35,7 +35,7 @@ public sealed class ClientWatchesSpec
     });
 
     [Fact]
-    public Task A_reset_goes_on_where_the_limit_of_calls_has_stopped_it() => VirtualTime.RunAsync(async () =>
+    public Task A_reset_goes_on_while_the_app_has_used_up_its_calls() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create();
         var (member, client) = Start(cluster, "paxos.client.max-in-flight = 1");
@@ -46,7 +46,7 @@ public sealed class ClientWatchesSpec
         var blocker = client.Registers.ReadAsync("k");
         await watch.MoveNextAsync();
 
-        Assert.Equal((true, "k1", false), (blocker.IsFaulted, watch.Current.Key, watch.Current.StartsReset));
+        Assert.Equal((false, "k1", false), (blocker.IsFaulted, watch.Current.Key, watch.Current.StartsReset));
         await Assert.ThrowsAsync<NotAppliedException>(() => blocker);
     });
 

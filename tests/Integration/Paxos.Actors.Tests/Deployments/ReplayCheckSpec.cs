@@ -194,7 +194,8 @@ public sealed class ReplayCheckSpec
     [Fact]
     public Task A_replay_that_has_not_reached_the_record_serves_and_saves_nothing() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await StartAsync();
+        // With Raft, a node applies no entry at all without a quorum.
+        await using var cluster = await StartAsync("paxos.protocol = paxos");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(3));
         await Task.WhenAll(cluster.Names.Select(cluster.CrashAsync));
         var record = File.ReadAllBytes(cluster.DigestOfShop("a"));

@@ -31,7 +31,34 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void A_repeated_timer_outlives_its_exceptions_and_ends_when_it_is_cancelled()
+    public void A_repeated_action_ends_when_it_throws()
+    {
+        Actions.ScheduleRepeatedly(TimeSpan.Zero, Soon, () =>
+        {
+            fired.Add("action");
+            Actions.ScheduleOnce(Soon * 3, () => fired.Add("end"));
+            throw new InvalidOperationException("The action fails.");
+        });
+        Assert.Equal(("action", "end"), (Next(), Next()));
+    }
+
+    [Fact]
+    public async Task A_scheduled_message_need_not_be_serializable()
+    {
+        var system = ActorSystem.Create("timers", ConfigurationFactory.ParseString("""
+            akka.actor.serialize-messages = on
+            akka.actor.serialization-bindings { "System.Object" = refuse }
+            akka.actor.serializers { refuse = "Paxos.Actors.Tests.RefusingSerializer, Paxos.Actors.Tests" }
+            """));
+        var receiver = system.ActorOf(Props.Create(() => new Noting(fired)));
+        await receiver.Ask<ActorIdentity>(new Identify(null));
+        ((ITellScheduler)scheduler).ScheduleTellOnce(TimeSpan.Zero, receiver, new Version(1, 2), ActorRefs.NoSender);
+        Assert.Equal("1.2", Next());
+        await system.Terminate();
+    }
+
+    [Fact]
+    public void A_repeated_timer_outlives_a_shortage_of_memory_and_ends_when_it_is_cancelled()
     {
         using var cancelable = new Cancelable(Actions);
         var count = 0;
@@ -42,7 +69,7 @@ public sealed class SleepingSchedulerTests : IDisposable
         {
             fired.Add($"{++count}");
             if (count < 3)
-                throw new InvalidOperationException("The timer fails.");
+                throw new InsufficientMemoryException();
             cancelable.Cancel();
             Actions.ScheduleOnce(Soon * 3, () => fired.Add("end"));
         }
@@ -123,4 +150,9 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     private string Next() => fired.TryTake(out var next, Eventually.Bound) ? next : "nothing";
+
+    private sealed class Noting(BlockingCollection<string> notes) : UntypedActor
+    {
+        protected override void OnReceive(object message) => notes.Add($"{message}");
+    }
 }

@@ -47,8 +47,8 @@ public sealed class JournalChoiceSpec : IDisposable
     }
 
     [Theory]
-    [InlineData(SpecJournal.Sql, false, Sql)]
-    [InlineData(SpecJournal.Sqlite, false, Sql)]
+    [InlineData(SpecJournal.Sql, false, SqliteJournal.Section)]
+    [InlineData(SpecJournal.Sqlite, false, SqliteJournal.Section)]
     [InlineData(SpecJournal.Segments, false, SqliteJournal.Section)]
     [InlineData(SpecJournal.Sql, true, SqliteJournal.Section)]
     [InlineData(SpecJournal.Segments, true, SqliteJournal.Section)]

@@ -26,6 +26,21 @@ public sealed class SimulatedClusterSpec
     });
 
     [Fact]
+    public Task A_node_that_has_joined_restarts() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
+        cluster.Join("d");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(3));
+        await cluster["a"].Members.AddAsync("d");
+        await cluster.ReadyAsync();
+
+        await cluster.RestartAsync("d");
+
+        await cluster.ReadyAsync();
+        Assert.Equal("blue", await cluster["d"].DecideAsync("color", "blue"));
+    });
+
+    [Fact]
     [Trait("Tier", "ci")]
     public Task An_app_follows_the_leader_and_loses_its_lock_if_it_is_cut_off() => VirtualTime.RunAsync(seeds: 3, async () =>
     {

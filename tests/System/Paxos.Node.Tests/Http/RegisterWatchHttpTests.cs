@@ -24,8 +24,9 @@ public sealed class RegisterWatchHttpTests : RegisterServer
         Assert.Equal(Frame(4, "delete", "null"), await stream.EventAsync());
         Assert.Equal($": applied 4|id: 4{Source}", await stream.EventAsync());
 
-        static string Frame(int at, string name, string value) => $"id: {at}{Source}|event: {name}|data: "
-            + $$"""{"key":"color","version":{{at}},"value":{{value}},"revision":{{at}},"position":"{{at}}{{Source}}"}""";
+        static string Frame(int at, string name, string value) => $"event: {name}|data: "
+            + $$"""{"key":"color","version":{{at}},"value":{{value}},"revision":{{at}},"position":"{{at}}{{Source}}"}"""
+            + $"|id: {at}{Source}";
     }
 
     [Fact]
@@ -36,8 +37,8 @@ public sealed class RegisterWatchHttpTests : RegisterServer
 
         using var stream = await WatchAsync("/v1/registers?prefix=a%2F&watch=true", lastEventId: 1);
 
-        Assert.StartsWith($"id: 2{Source}|event: put|data: {{\"key\":\"a/2\"", await stream.EventAsync());
-        Assert.StartsWith($"id: 4{Source}|event: put|data: {{\"key\":\"a/3\"", await stream.EventAsync());
+        Assert.Matches($"^event: put.data: ..key.:.a/2.*id: 2{Source}$", await stream.EventAsync());
+        Assert.Matches($"^event: put.data: ..key.:.a/3.*id: 4{Source}$", await stream.EventAsync());
     }
 
     [Fact]
@@ -49,7 +50,7 @@ public sealed class RegisterWatchHttpTests : RegisterServer
 
         using var stream = await WatchAsync("/v1/registers/color?watch=true", lastEventId: 1);
 
-        Assert.StartsWith($"id: 2{Source}|event: reset|", await stream.EventAsync());
+        Assert.Matches($"^event: reset.*id: 2{Source}$", await stream.EventAsync());
     }
 
     [Fact]
@@ -122,6 +123,19 @@ public sealed class RegisterWatchHttpTests : RegisterServer
 
         Time.Advance(TimeSpan.FromSeconds(0.1));
         Registers.Progress();
+
+        Assert.StartsWith(": This node has known of no leader for 10 s", await stream.EventAsync());
+        Assert.Null(await stream.EventAsync());
+    }
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task A_stream_without_any_events_ends_too_if_there_is_no_leader()
+    {
+        Decisions.HasLeader = false;
+        using var stream = await WatchAsync("/v1/registers/color?watch=true", lastEventId: 0);
+
+        Time.Advance(TimeSpan.FromSeconds(10));
 
         Assert.StartsWith(": This node has known of no leader for 10 s", await stream.EventAsync());
         Assert.Null(await stream.EventAsync());

@@ -82,8 +82,8 @@ public sealed class RequestMemoryTests
         await writer.WriteAsync(put, CancellationToken.None);
         Assert.Equal(RegisterEventWriter.PieceBytes / 3 * 4, body.LargestWrite);
         Assert.Equal(
-            "id: 7\nevent: put\ndata: {\"key\":\"lamp\",\"version\":7,\"value\":\"" + Convert.ToBase64String(value)
-                + "\",\"revision\":7,\"position\":\"7\"}\n\n",
+            "event: put\ndata: {\"key\":\"lamp\",\"version\":7,\"value\":\"" + Convert.ToBase64String(value)
+                + "\",\"revision\":7,\"position\":\"7\"}\nid: 7\n\n",
             Encoding.UTF8.GetString(body.ToArray()));
     }
 

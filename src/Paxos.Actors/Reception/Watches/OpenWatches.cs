@@ -80,7 +80,7 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
             throw new NotAppliedException(
                 NotAppliedReason.Overloaded, $"This node has reached its limit of {MaxWatches} watches. Watch at another node.");
         }
-        var open = new OpenWatch(begin(asked.HasAfter ? asked.After : null), time);
+        var open = new OpenWatch(begin(asked.HasAfter ? asked.After : null), time, isResumed: asked.HasAfter);
         watches.Add((caller, asked.Id), new Held(open, asked.Key, user, asked.IsInternal));
         internalWatches += asked.IsInternal ? 1 : 0;
         return open;

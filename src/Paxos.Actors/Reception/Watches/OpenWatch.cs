@@ -6,10 +6,13 @@ using Proto = Paxos.Actors.Wire.Proto;
 namespace Paxos.Actors.Reception;
 
 /// <summary>A watch of an app that is not a member. The app requests the events page by page.</summary>
-internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeProvider time) : IDisposable
+internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeProvider time, bool isResumed = false) : IDisposable
 {
     // Well below the timeout of the caller.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+
+    // A resumed watch usually has no event, and its call holds a turn of the client. This is long enough for a refusal to arrive.
+    private static readonly TimeSpan WaitOfResumed = TimeSpan.FromMilliseconds(50);
 
     private readonly CancellationTokenSource ending = new();
     private IAsyncEnumerator<Proto.WatchEvent>? source;
@@ -22,13 +25,13 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeP
     private bool HasEvent => coming is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>Completes with the task, or when a call has waited long enough. A timeout would cost an exception.</summary>
-    public static async Task WaitAsync(Task arrival, TimeProvider time)
+    public static async Task WaitAsync(Task arrival, TimeProvider time, TimeSpan? limit = null)
     {
         if (arrival.IsCompleted)
             return;
         var over = new TaskCompletionSource();
         using var timer = time.CreateTimer(
-            static over => ((TaskCompletionSource)over!).TrySetResult(), over, LongestWait, Timeout.InfiniteTimeSpan);
+            static over => ((TaskCompletionSource)over!).TrySetResult(), over, limit ?? LongestWait, Timeout.InfiniteTimeSpan);
         await Task.WhenAny(arrival, over.Task).ConfigureAwait(false);
     }
 
@@ -51,7 +54,7 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeP
             nextPage++;
             source ??= events.GetAsyncEnumerator(ending.Token);
             coming ??= source.MoveNextAsync().AsTask();
-            await WaitAsync(coming, time).ConfigureAwait(false);
+            await WaitAsync(coming, time, isResumed && page == 0 ? WaitOfResumed : null).ConfigureAwait(false);
             if (coming.IsCompleted && !await coming.ConfigureAwait(false))
                 throw new NotAppliedException(NotAppliedReason.NoQuorum, "The watch has ended at this node.");
             return TakePage(Batches.MaxBytes, takesAnyFirst: true);
