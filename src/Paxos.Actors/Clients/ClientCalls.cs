@@ -44,11 +44,14 @@ internal sealed class ClientCalls
         system.RegisterOnTermination(ending.Cancel);
         var platform = Platform.Of(system);
         Sessions = new SessionContext(settings.OperationTimeout, settings.SessionMaxInFlight, clock ?? platform.Time, platform, ended);
-        NewWatches = new(MaxNewWatches, platform.Time);
+        (NewWatches, NewOwnWatches) = (new(MaxNewWatches, platform.Time), new(MaxNewWatches, platform.Time));
     }
 
     /// <summary>After a failover, all watches begin again.</summary>
     public Pace NewWatches { get; }
+
+    /// <summary>The watches of the library for locks and ephemeral keys do not wait behind those of the app.</summary>
+    public Pace NewOwnWatches { get; }
 
     public SessionContext Sessions { get; }
 

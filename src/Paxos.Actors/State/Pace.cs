@@ -7,6 +7,7 @@ namespace Paxos.Actors.State;
 internal sealed class Pace(int turns, TimeProvider time)
 {
     private const int MinPauseMs = 100;
+    private const int MaxPauseMs = 1000;
 
     private readonly SemaphoreSlim free = new(turns);
     private int pausing;
@@ -15,10 +16,10 @@ internal sealed class Pace(int turns, TimeProvider time)
 
     public void Leave() => free.Release();
 
-    /// <summary>Pauses after a failure, within the turn. So all callers together fail at most about once in a millisecond.</summary>
+    /// <summary>Pauses after a failure, for longer if many callers have failed.</summary>
     public async Task PauseAsync(CancellationToken ct)
     {
-        var pause = TimeSpan.FromMilliseconds(Math.Max(MinPauseMs, Interlocked.Increment(ref pausing)));
+        var pause = TimeSpan.FromMilliseconds(Math.Clamp(Interlocked.Increment(ref pausing), MinPauseMs, MaxPauseMs));
         await Task.Delay(pause, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Decrement(ref pausing);
     }

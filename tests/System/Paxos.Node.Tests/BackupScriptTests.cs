@@ -4,6 +4,8 @@ using Paxos.Node.Http;
 using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Compatibility;
 using Paxos.Node.Tests.Http;
+using Paxos.TestKit;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Node.Tests;
 
@@ -65,24 +67,32 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData("default", true)]
-    [InlineData("pending", false)]
-    public async Task The_old_file_is_kept_if_it_has_a_group_that_the_new_backup_lacks(string omitted, bool isKept)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_old_file_is_kept_if_it_has_a_group_that_the_new_backup_lacks(bool hasOldMore)
     {
-        using var fresh = new MemoryStream();
-        fresh.Write(Released);
-        using (var archive = new ZipArchive(fresh, ZipArchiveMode.Update, leaveOpen: true))
-        {
-            using var list = archive.CreateEntry(Actors.Backups.BackupContents.OmittedEntry).Open();
-            list.Write(Actors.Backups.BackupContents.EncodeOmitted([omitted]));
-        }
-        await File.WriteAllBytesAsync(directory["old"], Released);
-        var endpoint = await ServeAsync((stream, ct) => stream.WriteAsync(fresh.ToArray(), ct).AsTask());
+        var withSum = Actors.PaxosSetup.Empty.WithMachine("sum", () => new Sum());
+        var (less, more) = (await BackupOfAsync(Actors.PaxosSetup.Empty), await BackupOfAsync(withSum));
+        var (old, fresh) = hasOldMore ? (more, less) : (less, more);
+        await File.WriteAllBytesAsync(directory["old"], old);
+        var endpoint = await ServeAsync((stream, ct) => stream.WriteAsync(fresh, ct).AsTask());
 
         var run = await CommandLineRun.Of("backup", directory["old"], "--overwrite", "--endpoints", endpoint);
 
-        Assert.Equal((isKept ? 1 : 0, isKept), (run.ExitCode, run.Error.Contains("lacks the data of default", StringComparison.Ordinal)));
-        Assert.Equal(isKept ? Released : fresh.ToArray(), await File.ReadAllBytesAsync(directory["old"]));
+        Assert.Equal((hasOldMore ? 1 : 0, hasOldMore), (run.ExitCode, run.Error.Contains("data of sum", StringComparison.Ordinal)));
+        Assert.Equal(more, await File.ReadAllBytesAsync(directory["old"]));
+
+        static async Task<byte[]> BackupOfAsync(Actors.PaxosSetup setup)
+        {
+            using var copy = new MemoryStream();
+            await VirtualTime.RunAsync(async () =>
+            {
+                await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, setup: setup);
+                copy.SetLength(0);
+                await cluster["a"].BackupAsync(copy);
+            });
+            return copy.ToArray();
+        }
     }
 
     [Theory]
@@ -243,5 +253,10 @@ public sealed class BackupScriptTests : IAsyncLifetime, IDisposable
         var setup = new HttpSetup(new HostPort("127.0.0.1", 0), new StandInDecisions(), Registers: null, _ => { }) { Backup = backup };
         servers.Add(await HttpServer.StartAsync(setup));
         return servers[^1].Url;
+    }
+
+    private sealed class Sum() : Actors.StateMachines.StateMachine<int, int, int>(0)
+    {
+        public override int Apply(int command, in Protocol.Log.Context context) => State += command;
     }
 }

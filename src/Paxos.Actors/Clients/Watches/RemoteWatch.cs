@@ -50,11 +50,13 @@ internal sealed class RemoteWatch<TEvent>(
     /// <returns>Null: the watch begins again, at this member or at another one.</returns>
     private async Task<Proto.WatchPage?> NextAsync(Proto.WatchNext next, CancellationToken ct)
     {
-        if (next.Page == 0)
-            await client.NewWatches.EnterAsync(ct).ConfigureAwait(false);
-        try
+        var (pace, isNew) = (next.IsInternal ? client.NewOwnWatches : client.NewWatches, next.Page == 0);
+        while (true)
         {
-            while (true)
+            // A turn lasts for one attempt, so that watches which the member keeps refusing do not block the others.
+            if (isNew)
+                await pace.EnterAsync(ct).ConfigureAwait(false);
+            try
             {
                 var reply = await client.ExchangeAsync(new(ask(next), mayRepeat: false, isLimited: false), ct).ConfigureAwait(false);
                 if (reply.Failed is null)
@@ -62,16 +64,16 @@ internal sealed class RemoteWatch<TEvent>(
                 var failure = CallFailure.FromProto(reply.Failed);
                 if (!Retries.MayPass(failure, client.Sessions))
                     throw failure;
-                await client.NewWatches.PauseAsync(ct).ConfigureAwait(false);
+                await pace.PauseAsync(ct).ConfigureAwait(false);
                 // The member still has the watch after an overload. A new one would have to repeat an unfinished reset.
                 if (failure is not NotAppliedException { Reason: NotAppliedReason.Overloaded })
                     return null;
             }
-        }
-        finally
-        {
-            if (next.Page == 0)
-                client.NewWatches.Leave();
+            finally
+            {
+                if (isNew)
+                    pace.Leave();
+            }
         }
     }
 }

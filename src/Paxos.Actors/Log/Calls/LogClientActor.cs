@@ -109,6 +109,8 @@ internal sealed class LogClientActor : RestartingActor, IWithTimers, IHost
 
     protected override void Handle(object message)
     {
+        // This comes first, because the learner would stall if an exception lost the message.
+        (message as LearnerPace.Handled)?.Release();
         now = node.Now;
         ReleaseCommands();
         switch (message)
@@ -143,9 +145,6 @@ internal sealed class LogClientActor : RestartingActor, IWithTimers, IHost
                 break;
             case AppliedHere applied:
                 OnApplied(applied);
-                break;
-            case LearnerPace.Handled handled:
-                handled.Release();
                 break;
             case Protocol.Timer timer:
                 client.OnTimer(timer, now, effects);

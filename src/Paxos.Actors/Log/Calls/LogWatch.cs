@@ -85,7 +85,6 @@ internal sealed class LogWatch<TEvent>(
     {
         if (group.Ended.IsCancellationRequested)
             throw Ended();
-        await group.NewWatches.EnterAsync(ct).ConfigureAwait(false);
         try
         {
             watcher.NotBefore = mode.IsLocal ? seen
@@ -103,13 +102,9 @@ internal sealed class LogWatch<TEvent>(
         {
             if (time.GetElapsedTime(since) >= mode.Patience)
                 throw new NotAppliedException(e.Reason, $"This node cannot get the current state. {e.Message}");
-            await group.NewWatches.PauseAsync(ct).ConfigureAwait(false);
-            return false;
         }
-        finally
-        {
-            group.NewWatches.Leave();
-        }
+        await group.NewWatches.PauseAsync(ct).ConfigureAwait(false);
+        return false;
     }
 
     // Only a quorum can tell a number of another cluster from one that this node has yet to apply. No event waits for the answer.
@@ -129,7 +124,7 @@ internal sealed class LogWatch<TEvent>(
 
     private async Task<ulong> ReadIndexAsync(long since, CancellationToken ct)
     {
-        var read = calls.AskAsync(new IndexQuestion(), isLocal: false, ct);
+        var read = ReadInTurnAsync(ct);
         // The timeout of a read may be longer than the patience. Without any patience, there is one attempt.
         var limit = mode.Patience > TimeSpan.Zero
             ? TimeSpan.FromTicks(Math.Max(RetryAfter.Ticks, (mode.Patience.Value - time.GetElapsedTime(since)).Ticks))
@@ -141,6 +136,19 @@ internal sealed class LogWatch<TEvent>(
         catch (TimeoutException)
         {
             throw new NotAppliedException(NotAppliedReason.NoQuorum, "No quorum has answered in time. Watch at another node.");
+        }
+    }
+
+    private async Task<ulong> ReadInTurnAsync(CancellationToken ct)
+    {
+        await group.NewWatches.EnterAsync(ct).ConfigureAwait(false);
+        try
+        {
+            return await calls.AskAsync(new IndexQuestion(), isLocal: false, ct).ConfigureAwait(false);
+        }
+        finally
+        {
+            group.NewWatches.Leave();
         }
     }
 

@@ -71,7 +71,7 @@ internal static class BackupCommands
         try
         {
             outcome = await client.FetchAsync(target.Draft, ct);
-            if (outcome.Answer is Answer.Copied copied && File.Exists(path) && WhatWouldBeLost(copied.Summary, path) is { } lack)
+            if (outcome.Answer is Answer.Copied copied && File.Exists(path) && WhatWouldBeLost(copied.Summary, target.Draft, path) is { } lack)
             {
                 await run.Error.WriteLineAsync($"{run.Name}: {path} was kept, because this backup {lack}. Save it under another name.");
                 return ExitCode.Refused;
@@ -103,25 +103,24 @@ internal static class BackupCommands
         return ExitCode.Done;
     }
 
-    private static string? WhatWouldBeLost(BackupSummary fresh, string oldFile)
+    private static string? WhatWouldBeLost(BackupSummary summary, Stream draft, string oldFile)
     {
-        if (fresh.IsPossiblyIncomplete)
+        if (summary.IsPossiblyIncomplete)
             return "may lack the last writes";
-        if (fresh.OmittedGroups is [])
-            return null;
-        // If the old backup lacks these groups too, a schedule must be able to go on.
-        IEnumerable<string> lacking = fresh.OmittedGroups;
-        using var stream = File.OpenRead(oldFile);
+        using var fresh = BackupFile.Open(draft);
+        List<string> lacking;
         try
         {
+            using var stream = File.OpenRead(oldFile);
             using var old = BackupFile.Open(stream);
-            lacking = [.. lacking.Intersect(old.Contents.Groups)];
+            lacking = [.. old.Contents.Groups.Except(fresh.Contents.Groups)];
         }
-        catch (InvalidDataException)
+        // An unreadable file may still be the only copy of an omitted group.
+        catch (Exception e) when (e is InvalidDataException or UnauthorizedAccessException)
         {
-            // A damaged file may still be the only copy of these groups.
+            lacking = [.. summary.OmittedGroups];
         }
-        return lacking.Any() ? $"lacks the data of {string.Join(", ", lacking)}" : null;
+        return lacking.Count > 0 ? $"lacks the data of {string.Join(", ", lacking)}" : null;
     }
 
     /// <param name="file">Null: the user has typed <c>-</c>.</param>
