@@ -115,6 +115,11 @@ internal static class BackupCommands
             using var old = BackupFile.Open(stream);
             lacking = [.. old.Contents.Groups.Except(fresh.Contents.Groups)];
         }
+        catch (FileNotFoundException)
+        {
+            // The name is a link to a file that does not exist yet.
+            return null;
+        }
         // An unreadable file may still be the only copy of an omitted group.
         catch (Exception e) when (e is InvalidDataException or UnauthorizedAccessException)
         {
