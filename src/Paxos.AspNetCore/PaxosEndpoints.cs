@@ -18,8 +18,8 @@ public static class PaxosEndpoints
     internal const string Versioned = Prefix + "/v1/";
 
     /// <summary>
-    /// Maps the routes of <c>paxos node</c> for the status, the founding, the members, self-healing and backups below <c>/paxos</c>. The
-    /// app's services must include its <see cref="ActorSystem"/>, as they do with Akka.Hosting.
+    /// Maps the routes of <c>paxos node</c> for the status, the founding, the members, self-healing, backups and the ending of locks below
+    /// <c>/paxos</c>. The app's services must include its <see cref="ActorSystem"/>, as they do with Akka.Hosting.
     /// </summary>
     /// <param name="policy">
     /// The name of an authorization policy that each request must meet, also with <c>AllowAnonymous</c>. A backup contains all data.
@@ -37,6 +37,7 @@ public static class PaxosEndpoints
         }.Map(routes);
         new MemberRoutes(() => paxos.Node.Members, () => paxos.Node.Status, AuditOf(paxos)).Map(routes);
         new AcceptResultsRoute((machine, ct) => paxos.Node.AcceptResultsAsync(machine, ct), AuditOf(paxos)).Map(routes);
+        new HolderRoute(() => paxos.Calls, AuditOf(paxos)).Map(routes);
         new BackupRoute((stream, ct) => paxos.Node.BackupAsync(stream, ct), (stream, ct) => paxos.Node.BackupLastCopyAsync(stream, ct))
             .Map(routes);
         MapOtherPaths(routes);
@@ -45,12 +46,12 @@ public static class PaxosEndpoints
     }
 
     /// <summary>
-    /// Maps the routes of <c>paxos node</c> for registers, transactions, watches, sessions, decisions and the lists of locks, leases and
-    /// elections below <c>/paxos</c>. The app may be a member or a client, and its services must include its <see cref="ActorSystem"/>.
+    /// Maps the routes of <c>paxos node</c> for registers, transactions, watches, sessions, decisions, locks and lists below
+    /// <c>/paxos</c>. The app may be a member or a client, and its services must include its <see cref="ActorSystem"/>.
     /// </summary>
     /// <param name="policy">
     /// The name of an authorization policy that each request must meet, also with <c>AllowAnonymous</c>. A caller who meets it may read,
-    /// change and delete all registers, and make and retire all decisions.
+    /// change and delete all registers, make and retire all decisions, and take all locks.
     /// </param>
     /// <inheritdoc cref="MapPaxosAdmin" path="/exception"/>
     public static IEndpointConventionBuilder MapPaxosData(this IEndpointRouteBuilder app, string policy)
@@ -65,6 +66,7 @@ public static class PaxosEndpoints
             data, new MultiKeyRoutes(() => (ReplicatedRegisters)paxos.Calls.Registers, () => (ReplicatedRegisters)paxos.Node.Registers));
         new DecisionRoute(new PaxosDecisions(() => paxos.Calls), time, stopping).Map(data);
         new ListRoutes(() => paxos.Calls).Map(data, new RetirementRoute(() => paxos.Calls, AuditOf(paxos)));
+        new LockRoutes(() => paxos.Calls, time, stopping).Map(data);
         new DataRequests(paxos).Apply(data);
         // The CLI probes this path before each command. MapPaxosAdmin has it too, but without the clock that a write needs.
         new StatusRoutes(() => paxos.Node.Status)
@@ -92,8 +94,8 @@ public static class PaxosEndpoints
 
     private static IEndpointConventionBuilder MapOtherPaths(RouteGroupBuilder routes) => routes.Map(
         "/v1/{**rest}",
-        Problem.NotFound("An app serves only the status, the members, self-healing and backups with MapPaxosAdmin, "
-            + "and its registers, decisions and lists with MapPaxosData.").WriteAsync);
+        Problem.NotFound("An app serves only the status, the members, self-healing, backups and the ending of locks with "
+            + "MapPaxosAdmin, and its registers, decisions, locks and lists with MapPaxosData.").WriteAsync);
 
     private static AuditLog AuditOf(AppPaxos paxos) => new(line => paxos.Log.Info("{0}", line));
 }

@@ -29,8 +29,8 @@ public interface IHeldLock : IAsyncDisposable
     ulong Token { get; }
 
     /// <summary>
-    /// Cancelled when the lock is lost, because the process cannot reach a quorum or its actor system ends, or when it is released. Stop at
-    /// once: another process can get the lock soon.
+    /// Cancelled when the lock is released or lost. It is lost if the process cannot reach a quorum, its actor system ends, or an admin
+    /// ends the lock. Stop at once: another process can get the lock soon.
     /// </summary>
     CancellationToken Lost { get; }
 

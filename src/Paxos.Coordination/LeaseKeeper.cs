@@ -204,7 +204,7 @@ internal sealed class LeaseKeeper
         BitOperations.Log2(lease.Times.IntervalMs), static (_, keeper) => new RenewalLoop(keeper.calls, keeper.clock), this);
 
     // Local, because a query or a renewal follows each reset.
-    private IAsyncEnumerable<TopicEvent> WatchTopicAsync(string topic, bool isInternal, CancellationToken ct) =>
+    internal IAsyncEnumerable<TopicEvent> WatchTopicAsync(string topic, bool isInternal, CancellationToken ct) =>
         new PositionedWatch<TopicEvent, TopicEvent>(
             () => calls.Source,
             (from, mode, token) => calls.WatchAsync(topic, isPrefix: false, from, token, mode),

@@ -23,6 +23,12 @@ internal static class LeaseNames
         ? kind + name
         : kind + Digest + Convert.ToHexStringLower(SHA256.HashData(MemoryMarshal.AsBytes(name.AsSpan())));
 
+    /// <summary>Like <see cref="Of"/>, but also takes the digest that a list shows in place of a name.</summary>
+    public static string OfListed(string kind, string name) =>
+        name.StartsWith(Digest, StringComparison.Ordinal) && name.Length == Digest.Length + (2 * SHA256.HashSizeInBytes)
+            ? kind + name
+            : Of(kind, name);
+
     private static bool Fits(string name)
     {
         try

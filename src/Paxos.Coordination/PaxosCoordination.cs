@@ -29,7 +29,10 @@ public static class PaxosCoordination
     {
         while (true)
         {
-            var lease = (await keeper.AcquireAsync(name, NewOwner(keeper.Platform), times, waits: true, note, onWithdrawal: null, ct).ConfigureAwait(false))!;
+            var asking = keeper.AcquireAsync(name, NewOwner(keeper.Platform), times, waits: true, note, onWithdrawal: null, ct);
+            // An admin has ended the claim before a copy of the request was answered.
+            if (await asking.ConfigureAwait(false) is not { } lease)
+                continue;
             try
             {
                 await lease.Won.WaitAsync(ct).ConfigureAwait(false);

@@ -8,6 +8,7 @@ using System.Runtime.CompilerServices;
 [assembly: InternalsVisibleTo("Paxos.TestKit")]
 [assembly: InternalsVisibleTo("Paxos.Verification")]
 [assembly: InternalsVisibleTo("Paxos.ZooKeeper")]
+[assembly: InternalsVisibleTo("Paxos.Cli")]
 [assembly: InternalsVisibleTo("paxos")]
 [assembly: InternalsVisibleTo("Paxos.Protocol.Tests")]
 [assembly: InternalsVisibleTo("Paxos.Actors.Tests")]

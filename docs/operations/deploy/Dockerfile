@@ -1,9 +1,11 @@
-# Builds an image with the CLI paxos. Run this in the root of the repository:
+# Builds an image with the programs paxos and paxosctl. Run this in the root of the repository:
 #   docker build -f docs/operations/deploy/Dockerfile -t paxos .
 # docs/operations/production.md shows how to start a node with it.
 FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
+RUN apt-get update && apt-get install -y --no-install-recommends gcc libc6-dev
 COPY . /source
 RUN dotnet publish /source/src/Paxos.Node -c Release --self-contained -o /app
+RUN dotnet publish /source/src/Paxos.Ctl -o /native && cp /native/paxosctl /app
 
 FROM mcr.microsoft.com/dotnet/runtime-deps:11.0
 COPY --from=build /app /app

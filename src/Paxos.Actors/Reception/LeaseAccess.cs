@@ -15,7 +15,9 @@ internal static class LeaseAccess
     /// <exception cref="NotAppliedException">The user may not do this.</exception>
     public static Value DemandWrite(User? user, Value command)
     {
-        if (user is null || user.May(Access.Write, "", isPrefix: true))
+        if (LeaseCommand.IsEnd(command))
+            CallerCheck.Demand(user, Access.Admin, ((LeaseCommand.End)LeaseCommand.Decode(command)).Name, isPrefix: false);
+        if (user is null || LeaseCommand.IsEnd(command) || user.May(Access.Write, "", isPrefix: true))
             return command;
         var decoded = LeaseCommand.Decode(command);
         string[] permissions = [.. user.Write, .. user.Admin];

@@ -5,6 +5,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Users;
 using Paxos.Protocol;
+using Paxos.Protocol.Leases;
 using Paxos.Protocol.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
@@ -19,9 +20,13 @@ internal sealed class MachineReception(IReadOnlyDictionary<string, HostedMachine
         var content = new Value(call.MachineCommand.Content.Memory);
         if (applying.Refuse(content) is { } refusal)
             throw new ArgumentException(refusal);
-        if (call.MachineCommand.Machine == LeaseGroup.Name)
+        var isForLeases = call.MachineCommand.Machine == LeaseGroup.Name;
+        if (isForLeases)
             content = LeaseAccess.DemandWrite(user, content);
-        gathered.Add(applying.Group, gathered.NewCommand(call, applying.Group, content, box, user));
+        var command = gathered.NewCommand(call, applying.Group, content, box, user);
+        if (isForLeases && LeaseCommand.IsEnd(content))
+            command = command with { NeededRules = LogRules.EndedClaims };
+        gathered.Add(applying.Group, command);
     }
 
     public void BeginSessionCommand(Proto.Call call, ReplyBox box, User? user)

@@ -2,7 +2,7 @@ using Paxos.Actors.Exceptions;
 
 namespace Paxos.AspNetCore.Http;
 
-/// <summary>Logs who changed the members or the users, or retired decisions. Refused changes are not logged.</summary>
+/// <summary>Logs who changed the members or the users, retired decisions, or ended a lock. Refused changes are not logged.</summary>
 internal sealed class AuditLog(Action<string> log)
 {
     /// <param name="what">Completes the sentence "User ann ...". Text that the client could choose must have no control characters.</param>

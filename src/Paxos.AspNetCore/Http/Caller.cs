@@ -27,6 +27,16 @@ internal sealed record Caller(User User, UserDirectory Users, (Access Access, st
     /// <summary>Returns null if the cluster has no users.</summary>
     public static Caller? Of(HttpContext context) => context.Features.Get<Caller>();
 
+    /// <summary>Checks a permission that only the route can name. The request needs it for as long as it runs.</summary>
+    /// <exception cref="NotAppliedException">The user lacks the permission.</exception>
+    public static void Demand(HttpContext context, Access access, string key)
+    {
+        if (Of(context) is not { } caller)
+            return;
+        CallerCheck.Demand(caller.User, access, key, isPrefix: false);
+        context.Features.Set(caller with { Needed = (access, key, false) });
+    }
+
     /// <summary>Runs a read that waits or streams, until the request is aborted or its user loses access.</summary>
     public static Task<T> WhileAllowedAsync<T>(HttpContext context, Func<CancellationToken, Task<T>> read) =>
         Of(context) is { } caller

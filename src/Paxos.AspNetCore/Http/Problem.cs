@@ -20,6 +20,12 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     public const string RetirementRefused = Prefix + "retirement-refused";
     public const string NotDecided = Prefix + "undecided";
     public const string StaleToken = Prefix + "stale-token";
+    public const string NoPath = Prefix + "not-found";
+    public const string LeasesOff = Prefix + "leases-off";
+    public const string LockTaken = Prefix + "lock-taken";
+    public const string LockQueued = Prefix + "lock-queued";
+    public const string LockLost = Prefix + "lock-lost";
+    public const string OtherHolder = Prefix + "other-holder";
 
     // Enough for the nodes to hear each other again.
     private const int RetryAfterSeconds = 1;
@@ -30,9 +36,20 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     [JsonIgnore]
     public string? ETag { get; init; }
 
+    /// <summary>The owner that holds a lock.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Holder { get; init; }
+
+    /// <summary>The caller's place in the queue of a lock.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Ticket { get; init; }
+
     public static Problem BadRequest(string detail) => new(400, Prefix + "bad-request", "The request is invalid", detail);
 
-    public static Problem NotFound(string detail) => new(404, Prefix + "not-found", "There is nothing here", detail);
+    public static Problem NotFound(string detail) => new(404, NoPath, "There is nothing here", detail);
+
+    public static Problem NoLeases() =>
+        new(404, LeasesOff, "There are no locks", "This node has no locks, leases and elections, because paxos.leases is off.");
 
     public static Problem Undecided(string name) =>
         new(404, NotDecided, "Undecided", $"Nothing was decided for '{name}' when this read began.");

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Akka.Event;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Hosting;
 

@@ -7,7 +7,6 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Users;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Remoting.Security;
 using Paxos.ZooKeeper;
 

@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Paxos.Actors.Registers;
-using Paxos.Node.Primitives;
 using Paxos.Remoting.Sockets;
 
 namespace Paxos.Node.Http;
@@ -116,7 +115,11 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
             new RegisterRoutes(() => registers, watch).Map(app, multiKey);
         }
         if (setup.Lists is { } lists)
+        {
             new ListRoutes(() => lists).Map(app, new RetirementRoute(() => lists, audit));
+            new LockRoutes(() => lists, setup.Time, stopping).Map(app);
+            new HolderRoute(() => lists, audit).Map(app);
+        }
         if (setup.Members is { } members)
             new MemberRoutes(() => members, () => decisions.Status, audit).Map(app);
         if (setup.AcceptResults is { } accept)

@@ -4,7 +4,6 @@ using Paxos.Actors.Members;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Users;
-using Paxos.Node.Primitives;
 using Paxos.Remoting.Security;
 using Paxos.Remoting.Sockets;
 using Paxos.ZooKeeper;
@@ -18,7 +17,7 @@ internal sealed record HttpSetup(HostPort Listen, IDecisions Decisions, IRegiste
 {
     public IMembers? Members { get; init; }
 
-    /// <summary>For the lists of decisions and locks.</summary>
+    /// <summary>For the locks, and the lists of decisions and locks.</summary>
     public IPaxos? Lists { get; init; }
 
     public ZooKeeperAdmin? ZooKeeper { get; init; }

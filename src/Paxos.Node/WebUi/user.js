@@ -4,6 +4,7 @@
  * @property {string} name
  * @property {string[]} prefixes The prefixes that the user may list, in order. `['']`: all keys.
  * @property {{ verb: string, prefixes: string[] }[]} rights The strongest first. Each lists only what no stronger one covers.
+ * @property {string[]} admin The permissions to administer, as the node has sent them.
  * @property {boolean} isAdmin The user administers the whole cluster.
  */
 
@@ -21,7 +22,15 @@ export function userOf({ user }) {
     { verb: 'May read and write', prefixes: prefixesOf(write, admin) },
     { verb: 'May read', prefixes: prefixesOf(read, [...write, ...admin]) },
   ].filter(({ prefixes }) => prefixes.length > 0);
-  return { name, prefixes: prefixesOf([...read, ...write, ...admin]), rights, isAdmin: admin.includes('') };
+  return { name, prefixes: prefixesOf([...read, ...write, ...admin]), rights, admin, isAdmin: admin.includes('') };
+}
+
+/**
+ * @param {User | undefined} user Undefined: the cluster has no users.
+ * @param {string} name A key, or the name of a lock after `lock/`.
+ */
+export function mayAdminister(user, name) {
+  return !user || user.admin.some((permission) => permission === name || name.startsWith(prefixOf(permission)));
 }
 
 /**

@@ -11,6 +11,10 @@ internal sealed record Claim(
     // The memory of a claim's objects, without its texts.
     private const int OverheadBytes = 512;
 
+    /// <summary>An admin has ended the claim. It keeps the lease until its deadline or its release, but cannot be renewed.</summary>
+    /// <remarks>The header of a snapshot lists these claims.</remarks>
+    public bool IsEnded { get; init; }
+
     public long SizeBytes => OverheadBytes + (sizeof(char) * (Name.Length + Owner.Length + Note.Length));
 
     public void Write(CanonicalWriter writer)

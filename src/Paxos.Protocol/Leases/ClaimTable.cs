@@ -62,7 +62,7 @@ internal sealed class ClaimTable
         NoteFirst(queue);
     }
 
-    /// <summary>Stores another timeout, deadline or token for a claim.</summary>
+    /// <summary>Stores a change of a claim, which keeps its place.</summary>
     public void Set(Claim claim)
     {
         var node = byTicket[claim.Ticket];

@@ -48,7 +48,7 @@ internal sealed record LeaseState(ulong Ticket, ulong Token, string Owner, strin
 /// <summary>The answer to <see cref="LeaseCommand.Acquire"/>.</summary>
 /// <param name="Ticket">
 /// The number of the lease, or of the place in the queue, for <see cref="LeaseCommand.Renew"/> and <see cref="LeaseCommand.Release"/>. 0:
-/// another owner holds the lease.
+/// another owner holds the lease, or the owner's own claim was ended.
 /// </param>
 internal sealed record LeaseAnswer(ulong Ticket, LeaseState Holder)
 {
@@ -68,6 +68,27 @@ internal sealed record LeaseAnswer(ulong Ticket, LeaseState Holder)
     {
         var reader = new CanonicalReader(value.Bytes.Span);
         return new LeaseAnswer(reader.Number(), LeaseState.Read(ref reader));
+    }
+}
+
+/// <summary>The answer to <see cref="LeaseCommand.End"/>.</summary>
+/// <param name="Holder">If it has another token than the command, nothing was ended.</param>
+/// <param name="RemainingMs">The time until the deadline of the ended claim.</param>
+internal sealed record EndAnswer(LeaseState Holder, ulong RemainingMs)
+{
+    public Value Encode()
+    {
+        var writer = new CanonicalWriter();
+        Holder.Write(writer);
+        writer.Number(RemainingMs);
+        return writer.Taken;
+    }
+
+    /// <exception cref="FormatException">The bytes are invalid.</exception>
+    public static EndAnswer Decode(Value value)
+    {
+        var reader = new CanonicalReader(value.Bytes.Span);
+        return new EndAnswer(LeaseState.Read(ref reader), reader.Number());
     }
 }
 

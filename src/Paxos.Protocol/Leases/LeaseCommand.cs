@@ -17,6 +17,10 @@ internal closed record LeaseCommand
     /// <summary>A longer list of tickets must be split.</summary>
     public const int MaxTickets = 50_000;
 
+    public const string NoSuchCommand = "no such command";
+
+    private const byte EndKind = 6;
+
     /// <summary>Asks for a lease. If the same process of the owner asks again, it keeps its ticket.</summary>
     /// <param name="Owner">The lease belongs to this name. Another process of the same owner takes the lease over at once.</param>
     /// <param name="Process">A random number for each process of an owner.</param>
@@ -35,6 +39,13 @@ internal closed record LeaseCommand
     /// </remarks>
     public sealed record Release(ulong Ticket) : LeaseCommand;
 
+    /// <summary>Ends the claim that holds a lease with this token. The result is an <see cref="EndAnswer"/>.</summary>
+    /// <remarks>
+    /// The claim fails all later renewals and acquisitions. It keeps the lease until its deadline or its release, because its owner may
+    /// rely on the last renewal until then.
+    /// </remarks>
+    public sealed record End(string Name, ulong Token) : LeaseCommand;
+
     /// <summary>
     /// A command of a user who may change only some leases. The tickets of all other leases count as ended. A ticket does not say to which
     /// lease it belongs, so only the state machine can check this.
@@ -50,9 +61,13 @@ internal closed record LeaseCommand
         Acquire m => TextRules.Problem("name of the lease", m.Name, MaxNameBytes)
             ?? TextRules.Problem("owner of the lease", m.Owner, MaxNameBytes)
             ?? (m.Note.Length == 0 ? null : TextRules.Problem("text of the holder", m.Note, MaxNoteBytes)),
+        End m => TextRules.Problem("name of the lease", m.Name, MaxNameBytes),
         Renew { Tickets.Length: > MaxTickets } m => $"{m.Tickets.Length} tickets are too many for one command: the limit is {MaxTickets}.",
         _ => null,
     };
+
+    /// <summary>Returns true for an <see cref="End"/>, without decoding the command.</summary>
+    public static bool IsEnd(Value command) => command.Bytes.Span is [EndKind, ..];
 
     public Value Encode()
     {
@@ -84,6 +99,11 @@ internal closed record LeaseCommand
                 writer.Number(3);
                 writer.Number(m.Ticket);
                 break;
+            case End m:
+                writer.Number(EndKind);
+                writer.Text(m.Name);
+                writer.Number(m.Token);
+                break;
             case Restricted m:
                 // Without a folder, the command has the form with plain prefixes, which all log rules have.
                 var hasFolder = m.Permissions.Any(Permission.IsFolder);
@@ -101,9 +121,13 @@ internal closed record LeaseCommand
     {
         var reader = new CanonicalReader(command.Bytes.Span);
         var kind = reader.Number();
-        var decoded = kind is 4 or 5
-            ? new Restricted(DecodePermissions(ref reader, arePrefixes: kind == 4), Decode(reader.Number(), ref reader))
-            : Decode(kind, ref reader);
+        var decoded = kind switch
+        {
+            4 or 5 => new Restricted(DecodePermissions(ref reader, arePrefixes: kind == 4), Decode(reader.Number(), ref reader)),
+            // Only in the form that IsEnd knows, so that no other spelling of the number passes the check of the permission.
+            EndKind when IsEnd(command) => new End(reader.Text(), reader.Number()),
+            _ => Decode(kind, ref reader),
+        };
         return reader.Remaining == 0 ? decoded : throw new FormatException("there are bytes after the command");
     }
 
@@ -112,7 +136,7 @@ internal closed record LeaseCommand
         1 => new Acquire(reader.Text(), reader.Text(), reader.Incarnation().Number, reader.Number(), reader.Flag(), reader.Text()),
         2 => new Renew(DecodeTickets(ref reader)),
         3 => new Release(reader.Number()),
-        _ => throw new FormatException("no such command"),
+        _ => throw new FormatException(NoSuchCommand),
     };
 
     private static ImmutableArray<string> DecodePermissions(ref CanonicalReader reader, bool arePrefixes)

@@ -40,6 +40,8 @@ internal sealed class LeaseMachine : IStateMachine
     public void Apply(in Context context, Value command, IOutput output)
     {
         revision = context.Index;
+        if (!context.Rules.ClaimsCanBeEnded && LeaseCommand.IsEnd(command))
+            throw new FormatException(LeaseCommand.NoSuchCommand);
         var decoded = LeaseCommand.Decode(command);
         IReadOnlyList<string>? permissions = null;
         if (decoded is LeaseCommand.Restricted restricted)
@@ -59,6 +61,9 @@ internal sealed class LeaseMachine : IStateMachine
             case LeaseCommand.Release m:
                 if (Find(m.Ticket, permissions) is { } released)
                     Remove(released, context, output);
+                break;
+            case LeaseCommand.End m:
+                output.Result(End(m, context.TimeMs).Encode());
                 break;
         }
     }
@@ -124,6 +129,8 @@ internal sealed class LeaseMachine : IStateMachine
         if (IsInGrace && !command.Waits)
             return 0;
         var before = claims.OfOwner(command.Name, command.Owner);
+        if (before is { IsEnded: true })
+            return 0;
         if (before is not null && before.Process == command.Process)
         {
             // The owner may count with either timeout.
@@ -157,10 +164,18 @@ internal sealed class LeaseMachine : IStateMachine
 
     private TicketState Renew(ulong ticket, IReadOnlyList<string>? permissions, ulong timeMs)
     {
-        if (ticket <= claims.RevokedThrough || Find(ticket, permissions) is not { } claim)
+        if (ticket <= claims.RevokedThrough || Find(ticket, permissions) is not { IsEnded: false } claim)
             return new TicketState(ticket, IsValid: false, Token: 0);
         claims.Set(claim with { DueMs = Math.Max(claim.DueMs, timeMs + claim.TimeoutMs) });
         return new TicketState(ticket, IsValid: true, claim.Token);
+    }
+
+    private EndAnswer End(LeaseCommand.End command, ulong timeMs)
+    {
+        if (claims.FirstOf(command.Name) is not { Token: > 0 } holder || holder.Token != command.Token)
+            return new EndAnswer(StateOf(command.Name), RemainingMs: 0);
+        claims.Set(holder with { IsEnded = true });
+        return new EndAnswer(StateOf(command.Name), holder.DueMs - Math.Min(timeMs, holder.DueMs));
     }
 
     // The deadline stays where the last renewal has put it, because the new holder can only count from that renewal.
@@ -222,6 +237,9 @@ internal sealed class LeaseMachine : IStateMachine
             var header = new CanonicalReader(SnapshotFrames.Read(snapshot));
             var left = header.Number();
             (var revokedThrough, graceUntilMs) = header.Remaining > 0 ? (header.Number(), header.Number()) : default;
+            var ended = new ulong[header.Remaining > 0 ? header.Count() : 0];
+            for (var i = 0; i < ended.Length; i++)
+                ended[i] = header.Number();
             claims.RevokeAll(revokedThrough);
             while (left > 0)
             {
@@ -236,6 +254,8 @@ internal sealed class LeaseMachine : IStateMachine
                     claims.Add(claim, isFirst: false);
                 }
             }
+            foreach (var ticket in ended)
+                claims.Set((claims.Find(ticket) ?? throw new FormatException("an ended claim is missing")) with { IsEnded = true });
         }
         catch (FormatException e)
         {
@@ -251,10 +271,16 @@ internal sealed class LeaseMachine : IStateMachine
         {
             var writer = new CanonicalWriter();
             writer.Number((ulong)claims.Length);
-            if (revokedThrough > 0)
+            var ended = claims.Where(claim => claim.IsEnded).Select(claim => claim.Ticket).Order().ToList();
+            if (revokedThrough > 0 || ended.Count > 0)
             {
                 writer.Number(revokedThrough);
                 writer.Number(graceUntilMs);
+            }
+            if (ended.Count > 0)
+            {
+                writer.Number((ulong)ended.Count);
+                ended.ForEach(writer.Number);
             }
             SnapshotFrames.Write(snapshot, writer);
             foreach (var claim in claims.OrderBy(claim => claim.Token == 0).ThenBy(claim => claim.Ticket))

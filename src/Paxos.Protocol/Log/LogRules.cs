@@ -20,6 +20,9 @@ internal static class LogRules
     /// <summary>A member proposes an attempt of a transaction (<see cref="AttemptKind"/>) only under this number or a higher one.</summary>
     public const ulong Attempts = 14;
 
+    /// <summary>A member proposes the end of a claim only under this number or a higher one.</summary>
+    public const ulong EndedClaims = 14;
+
     /// <summary>The highest number that this release supports.</summary>
     public const ulong Newest = 14;
 }

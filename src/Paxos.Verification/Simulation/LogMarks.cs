@@ -88,6 +88,10 @@ internal static class LeaseMarks
     public const string GivenUpFirst = "an owner had given up a lease before the log did";
     public const string Paused = "an owner paused while it held a lease";
     public const string LeaderChanged = "the leader changed while a lease was held";
+    public const string Ended = "an admin ended a lease on which its owner relied";
+    public const string EndedRenewal = "the owner of an ended lease tried to renew it";
+    public const string EndedAcquisition = "the owner of an ended lease asked for it again";
 
-    public static readonly string[] All = [WonFromQueue, Refused, Expired, TakenOver, GivenUpFirst, Paused, LeaderChanged];
+    public static readonly string[] All =
+        [WonFromQueue, Refused, Expired, TakenOver, GivenUpFirst, Paused, LeaderChanged, Ended, EndedRenewal, EndedAcquisition];
 }

@@ -266,6 +266,8 @@ internal sealed class LogSimulation
         for (var number = 1; number <= Options.LeaseOwners; number++)
             Owners.Add(new SimulatedOwner(number, Groups[0].Leases!, this));
         Owners.ForEach(owner => owner.Begin());
+        if (Options.LeaseOwners > 0)
+            new LeaseAdmin(Groups[0].Leases!, this).Begin();
         Service?.Begin();
         var endUs = (long)Options.Storm.TotalMicroseconds;
         if (!RunUntil(endUs, () => false))

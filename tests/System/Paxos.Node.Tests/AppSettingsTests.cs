@@ -1,7 +1,5 @@
 using Akka.Configuration;
 using Paxos.Node.Cli;
-using Paxos.Node.Hosting;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests;
 
@@ -33,6 +31,8 @@ public sealed class AppSettingsTests
         Assert.Contains("--certificate is missing", Assert.Throws<UsageException>(() => SettingsOf(scheme, said, null)).Message);
 
     private static string SettingsOf(string scheme, bool? said, string? certificate) =>
-        new ClientRun("paxos lock", [], Json: false, new TlsFiles(certificate, null), "secret", Terminal: null!).AppSettings(
-            new Uri($"{scheme}://127.0.0.1"), new StatusDocument("orders", "a", null, "running", null, null, [], [], Tls: said));
+        ClientSystem.SettingsOf(
+            new ClientRun("paxos bench", [], Json: false, new TlsFiles(certificate, null), "secret", Terminal: null!),
+            new Uri($"{scheme}://127.0.0.1"),
+            new StatusDocument("orders", "a", null, "running", null, null, [], [], Tls: said));
 }

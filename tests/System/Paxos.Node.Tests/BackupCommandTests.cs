@@ -1,5 +1,4 @@
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Http;
 
 namespace Paxos.Node.Tests;

@@ -1,10 +1,8 @@
 using System.Diagnostics;
 using System.IO.Compression;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Compatibility;
 using Paxos.Node.Tests.Http;
-using Paxos.TestKit;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Node.Tests;

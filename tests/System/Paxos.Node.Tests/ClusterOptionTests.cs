@@ -1,5 +1,4 @@
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Http;
 
 namespace Paxos.Node.Tests;
@@ -37,11 +36,11 @@ public sealed class ClusterOptionTests : IAsyncLifetime
     [Fact]
     public async Task A_node_refuses_a_request_for_another_cluster_that_comes_without_a_probe()
     {
-        using var client = new Node.Cli.NodeClient { Cluster = "staging" };
+        using var client = new NodeClient { Cluster = "staging" };
 
         var answer = await client.DecideAsync(new Uri($"{server.Url}"), "color", "blue"u8.ToArray(), CancellationToken.None);
 
-        Assert.Contains("is for another one", Assert.IsType<Node.Cli.Answer.Unreachable>(answer).Detail);
+        Assert.Contains("is for another one", Assert.IsType<Answer.Unreachable>(answer).Detail);
     }
 
     [Fact]

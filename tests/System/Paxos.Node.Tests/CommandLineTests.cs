@@ -1,4 +1,5 @@
 using Paxos.Node.Cli;
+using Paxos.Node.Tests.Cli;
 
 namespace Paxos.Node.Tests;
 
@@ -301,7 +302,11 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
     {
         using var output = new StringWriter { NewLine = "\n" };
         using var error = new StringWriter { NewLine = "\n" };
-        var exitCode = await CommandLine.RunAsync(args, change(new Surroundings(TextWriter.Synchronized(output), TextWriter.Synchronized(error))));
+        var plain = new Surroundings(TextWriter.Synchronized(output), TextWriter.Synchronized(error));
+        var process = change(plain);
+        var exitCode = NativeCli.CanRun(args, process, plain)
+            ? await NativeCli.RunAsync(args, process)
+            : await CommandLine.RunAsync(args, process);
         return new CommandLineRun(exitCode, output.ToString(), error.ToString());
     }
 }

@@ -1,5 +1,4 @@
 using Paxos.Node.Hosting;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests;
 

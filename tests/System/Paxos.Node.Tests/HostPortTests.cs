@@ -1,5 +1,4 @@
 using System.Net;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests;
 

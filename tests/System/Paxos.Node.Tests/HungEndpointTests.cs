@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Paxos.Node.Cli;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Http;
 using Paxos.Node.Tests.Processes;
 

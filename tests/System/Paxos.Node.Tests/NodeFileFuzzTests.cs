@@ -1,7 +1,6 @@
 using System.Text;
 using Paxos.Fuzzing;
 using Paxos.Node.Hosting;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests;
 

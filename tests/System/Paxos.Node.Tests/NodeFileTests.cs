@@ -1,5 +1,4 @@
 using Paxos.Node.Hosting;
-using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Tests;

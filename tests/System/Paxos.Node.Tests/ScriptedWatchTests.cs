@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
-using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests;
 

@@ -1,5 +1,4 @@
 using Paxos.Actors.Monitoring;
-using Paxos.Node.Cli;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Tests;

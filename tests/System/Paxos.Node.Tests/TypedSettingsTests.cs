@@ -1,7 +1,6 @@
 using System.Text;
 using Paxos.Actors.Storage;
 using Paxos.Node.Hosting;
-using Paxos.Node.Primitives;
 using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 

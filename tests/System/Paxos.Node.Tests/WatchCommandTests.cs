@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.Node.Cli;
 using Paxos.Node.Tests.Http;
 using Paxos.Node.Tests.Processes;
 

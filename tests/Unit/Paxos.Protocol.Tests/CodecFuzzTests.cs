@@ -124,6 +124,7 @@ public sealed class CodecFuzzTests
         command => command,
         new LeaseCommand.Acquire("job", "a/1", UInt128.MaxValue / 3, 300, Waits: true, "at grün").Encode(),
         new LeaseCommand.Renew([1, 300, ulong.MaxValue]).Encode(),
+        new LeaseCommand.End("job", 300).Encode(),
         new LeaseCommand.Release(300).Encode());
 
     [Fact]

@@ -7,7 +7,7 @@ using Paxos.Coordination;
 
 namespace Paxos.AspNetCore.Http;
 
-/// <summary>The documents of the routes for registers, sessions, decisions and lists.</summary>
+/// <summary>The documents of the routes for registers, sessions, decisions, locks and lists.</summary>
 [JsonSerializable(typeof(RegisterDocument))]
 [JsonSerializable(typeof(RangeDocument))]
 [JsonSerializable(typeof(TransactionDocument))]
@@ -18,6 +18,9 @@ namespace Paxos.AspNetCore.Http;
 [JsonSerializable(typeof(DecisionPage))]
 [JsonSerializable(typeof(RetirementDocument))]
 [JsonSerializable(typeof(LeasePage))]
+[JsonSerializable(typeof(LockDocument))]
+[JsonSerializable(typeof(ReleasedDocument))]
+[JsonSerializable(typeof(EndedDocument))]
 internal sealed partial class DataJson : JsonSerializerContext
 {
     public static DataJson Http { get; } =

@@ -37,7 +37,7 @@ internal sealed class ListRoutes(Func<IPaxos> paxos)
         var (prefix, after, limit) = PagingOf(context);
         CallerCheck.Demand(Caller.Of(context)?.User, Access.Read, kind + prefix, isPrefix: true);
         if (paxos() is ILeaseSource { Leases: null })
-            return Problem.NotFound("This node has no locks, leases and elections, because paxos.leases is off.");
+            return Problem.NoLeases();
         var page = await LeaseLists.ListAsync(paxos(), kind, prefix, after, limit, context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Name.Length + item.Value.Length + item.Waiters.Sum(waiter => waiter.Length)));
         return await DataJson.AnswerAsync(context, page, DataJson.Http.LeasePage);

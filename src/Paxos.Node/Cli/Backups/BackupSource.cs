@@ -1,6 +1,5 @@
 using Paxos.Actors.Backups;
 using Paxos.Actors.Storage;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
 

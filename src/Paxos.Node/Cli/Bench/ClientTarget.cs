@@ -2,7 +2,6 @@ using System.Text;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
 

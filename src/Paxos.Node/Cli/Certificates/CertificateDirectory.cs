@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
-using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Cli;

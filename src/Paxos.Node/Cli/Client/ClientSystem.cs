@@ -1,6 +1,8 @@
+using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Paxos.Actors;
+using Paxos.Actors.Settings;
 using Paxos.Node.Hosting;
 
 namespace Paxos.Node.Cli;
@@ -31,6 +33,25 @@ internal sealed class ClientSystem : IAsyncDisposable
     }
 
     public PaxosClient Paxos { get; }
+
+    /// <summary>Returns the settings of an app that connects to this node's cluster over Akka.Remote, as HOCON.</summary>
+    /// <param name="status">The answer of the endpoint.</param>
+    /// <exception cref="UsageException">The nodes use TLS, and the command has no certificate.</exception>
+    public static string SettingsOf(ClientRun run, Uri endpoint, StatusDocument status)
+    {
+        var usesTls = status.Tls ?? (run.Tls.Certificate is not null || endpoint.Scheme == Uri.UriSchemeHttps);
+        if (usesTls && run.Tls.Certificate is null)
+        {
+            throw new UsageException(
+                "--certificate is missing. This command connects to the nodes like an app, and they use TLS on that port. "
+                + "Create a certificate with 'paxos certificates DIRECTORY NAME'.");
+        }
+        var hocon = new StringBuilder(usesTls ? run.Tls.ToHocon() : $"paxos.insecure = [{OpenPort.Nodes}]\n");
+        if (usesTls && run.Token is not null)
+            NodeConfiguration.Set(hocon, "paxos.client.token", run.Token);
+        NodeConfiguration.Set(hocon, "paxos.client.cluster", status.Cluster);
+        return hocon.ToString();
+    }
 
     public async ValueTask DisposeAsync() => await system.Terminate();
 }

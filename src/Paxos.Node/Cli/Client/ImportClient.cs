@@ -41,8 +41,8 @@ internal sealed class ImportClient(NodeClient node, IReadOnlyList<Uri> endpoints
     {
         await foreach (var (_, answer) in SideBySide.AskAsync(endpoints, DescribeAsync, ct))
         {
-            if (answer is Answer.Described described)
-                return described.Target;
+            if (answer is Answer.Document<ImportTarget> described)
+                return described.Content;
         }
         return null;
     }
@@ -55,7 +55,7 @@ internal sealed class ImportClient(NodeClient node, IReadOnlyList<Uri> endpoints
                 () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(ZooKeeperRoutes.Import)),
                 async (response, token) =>
                     response.StatusCode == HttpStatusCode.OK && await response.Content.ReadFromJsonAsync(Json.Http.ImportTarget, token) is { SaslUsers: not null } target
-                        ? new Answer.Described(target)
+                        ? new Answer.Document<ImportTarget>(target)
                         : null,
                 isWrite: false,
                 ct);

@@ -3,7 +3,6 @@ using System.Reflection.PortableExecutable;
 using System.Text.Json;
 using Paxos.Actors;
 using Paxos.Actors.Registers;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
 
@@ -122,7 +121,7 @@ internal static class BenchCommand
                 var bench = new LoadBench(endpoints, operation, clientCount, parsed.GetValue(rate), watching);
                 run.Terminal.Progress.Show(() => bench.Progress);
                 var result = await bench.RunAsync(what, sizeBytes, parsed.GetRequiredValue(total), ct);
-                await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(result, TerminalJson.Indented.BenchResult) : result.ToString());
+                await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(result, ReportJson.Indented.BenchResult) : result.ToString());
                 if (bench.FirstFailure is { } failure)
                     await run.Error.WriteLineAsync($"{run.Name}: {result.Failed} of {result.Total} failed, the first at {failure}");
                 return result.Failed == 0 ? ExitCode.Done : ExitCode.Refused;
@@ -140,7 +139,7 @@ internal static class BenchCommand
         if (answers.Select(answer => $"'{answer.Status.Cluster}'").Distinct().ToList() is { Count: > 1 } names)
             throw new UsageException($"--endpoints: they belong to the clusters {string.Join(" and ", names)}. Choose one with --cluster.");
         var voters = answers.SelectMany(answer => answer.Status.Groups.Take(1)).SelectMany(group => group.Configuration.Voters);
-        return new ClientTarget(voters.Select(voter => voter.Address).Distinct(), run.AppSettings(answers[0].Endpoint, answers[0].Status));
+        return new ClientTarget(voters.Select(voter => voter.Address).Distinct(), ClientSystem.SettingsOf(run, answers[0].Endpoint, answers[0].Status));
     }
 
     // A node that is down from the start would only cause errors, because each client always uses the same node.

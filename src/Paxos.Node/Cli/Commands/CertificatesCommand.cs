@@ -1,7 +1,5 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using Paxos.Node.Hosting;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
 
@@ -48,7 +46,7 @@ internal static class CertificatesCommand
         foreach (var word in words.SelectMany(word => Regex.Split(word, "[,;] *(?=[^,;=]+=)")))
         {
             var (name, hosts) = word.Split('=', 2) is [var id, var list] ? (id, list) : (word, null);
-            MemberList.CheckId(name, Names);
+            NodeIds.Check(name, Names);
             var holder = new Holder(name, hosts?.Split(',', StringSplitOptions.TrimEntries) ?? []);
             if (holder.File is CertificateDirectory.AuthorityFile or CertificateDirectory.KeyFile)
                 throw new UsageException($"{Names}: the authority uses the file {holder.File}. Choose another name.");

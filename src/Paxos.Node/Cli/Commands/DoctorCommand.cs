@@ -6,7 +6,6 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
-using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Cli;
@@ -41,7 +40,7 @@ internal static class DoctorCommand
             try
             {
                 var report = await Task.Run(() => Examine(path, database), ct);
-                var lines = parsed.GetValue(json) ? [JsonSerializer.Serialize(report, TerminalJson.Indented.DoctorReport)] : Lines(report).Select(Printable.Line);
+                var lines = parsed.GetValue(json) ? [JsonSerializer.Serialize(report, ReportJson.Indented.DoctorReport)] : Lines(report).Select(Printable.Line);
                 foreach (var line in lines)
                     await console.Output.WriteLineAsync(line);
                 return report.Problems.Count == 0 ? ExitCode.Done : ExitCode.Refused;

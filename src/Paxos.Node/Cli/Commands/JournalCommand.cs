@@ -2,7 +2,6 @@ using System.CommandLine;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
 

@@ -3,7 +3,6 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
 using Paxos.Node.Hosting;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Storage;
-using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Cli;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Paxos.Actors.Settings;
-using Paxos.Node.Primitives;
 using Paxos.Verification.Rendering;
 using Paxos.Verification.Scenarios;
 using Command = System.CommandLine.Command;

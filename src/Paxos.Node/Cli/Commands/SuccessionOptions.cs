@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors.Settings;
-using Paxos.Node.Primitives;
 using Paxos.Verification.Simulation;
 
 namespace Paxos.Node.Cli;

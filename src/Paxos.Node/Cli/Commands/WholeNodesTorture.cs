@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Paxos.Actors.Storage;
-using Paxos.Node.Primitives;
 using Paxos.TestKit.Runtime;
 using Paxos.Verification.Campaign;
 using static System.FormattableString;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.Json;
-using Paxos.Node.Primitives;
 using Paxos.ZooKeeper;
 using Paxos.ZooKeeper.Apache;
 
@@ -30,8 +29,7 @@ internal static class ZooKeeperCommand
                         return ExitCode.Refused;
                     var warnings = await ReportAsync(run, stored, ct);
                     return parsed.GetValue(dryRun) ? ExitCode.Done : await SendAsync(run, stored, warnings, ct);
-                },
-                "zookeeper"),
+                }),
         };
     }
 
@@ -68,7 +66,7 @@ internal static class ZooKeeperCommand
         var report = new ImportReport(
             stored.Snapshot, stored.Logs, $"0x{stored.LastZxid:x}", stored.Tree.Count, stored.Sessions, stored.Ephemerals, warnings);
         await run.Output.WriteLineAsync(run.Json
-            ? JsonSerializer.Serialize(report, TerminalJson.Indented.ImportReport)
+            ? JsonSerializer.Serialize(report, ReportJson.Indented.ImportReport)
             : $"Read {report.Snapshot ?? "no snapshot"} and {report.Logs} transaction logs, up to zxid {report.LastZxid}: "
                 + $"{report.Znodes} znodes.\nLeft out {report.Sessions} sessions and their {report.Ephemerals} ephemeral znodes.");
         foreach (var warning in warnings)

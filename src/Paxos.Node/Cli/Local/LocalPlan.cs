@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Cli;
 

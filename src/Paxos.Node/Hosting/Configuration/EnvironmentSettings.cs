@@ -2,7 +2,6 @@ using System.Collections;
 using System.Text;
 using Akka.Configuration.Hocon;
 using Paxos.Actors.Settings;
-using Paxos.Node.Primitives;
 using Paxos.Remoting;
 
 namespace Paxos.Node.Hosting;

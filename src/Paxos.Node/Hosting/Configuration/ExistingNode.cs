@@ -1,6 +1,5 @@
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Hosting;
 

@@ -1,6 +1,5 @@
 using System.Collections;
 using Paxos.Actors.Settings;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Hosting;
 

@@ -1,5 +1,4 @@
 using System.Text;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Hosting;
 

@@ -1,6 +1,4 @@
 using System.Text;
-using Paxos.Node.Primitives;
-using Paxos.Protocol;
 
 namespace Paxos.Node.Hosting;
 
@@ -14,7 +12,7 @@ internal static class MemberList
         {
             if (member.Split('=', 2) is not [var id, var address])
                 throw new UsageException($"{source}: '{member}' is no ID=HOST:PORT.");
-            CheckId(id, source);
+            NodeIds.Check(id, source);
             var parsed = HostPort.Parse(address, $"{source} {id}");
             if (members.ContainsValue(parsed))
                 throw new UsageException($"{source}: {parsed} is the address of '{members.First(other => other.Value == parsed).Key}' and of '{id}'. Give each node its own address.");
@@ -30,11 +28,5 @@ internal static class MemberList
         hocon.AppendLine("paxos.members = null");
         foreach (var (member, address) in members)
             NodeConfiguration.Set(hocon, $"paxos.members.\"{member}\".address", address.ToString());
-    }
-
-    public static void CheckId(string id, string option)
-    {
-        if (!NodeId.IsValid(id))
-            throw new UsageException($"{option}: '{id}' is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
     }
 }

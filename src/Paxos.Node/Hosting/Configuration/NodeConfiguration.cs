@@ -9,7 +9,6 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
-using Paxos.Node.Primitives;
 using Paxos.Protocol;
 using Paxos.Remoting;
 using Paxos.ZooKeeper;
@@ -158,7 +157,7 @@ internal sealed class NodeConfiguration
     {
         if (options.Id is { } id)
         {
-            MemberList.CheckId(id, "--id");
+            NodeIds.Check(id, "--id");
             // A node that is not in --members joins or has joined the cluster. The others reach it at --bind.
             var hasAddress = bind is { IsWildcard: false } || options.Membership.Address is not null;
             if (members is not null && !members.ContainsKey(id) && !options.Membership.AutoJoin && (options.Bootstrap || !hasAddress))

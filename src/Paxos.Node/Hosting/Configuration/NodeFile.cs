@@ -2,7 +2,6 @@ using System.Text;
 using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Settings;
-using Paxos.Node.Primitives;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Hosting;

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Akka.Configuration;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Hosting;
 

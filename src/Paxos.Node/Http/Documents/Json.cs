@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Paxos.Actors.Users;
 using Paxos.Verification.Rendering;
 using Paxos.ZooKeeper.Apache;
 
@@ -8,9 +7,6 @@ namespace Paxos.Node.Http;
 
 [JsonSerializable(typeof(ActivityDocument))]
 [JsonSerializable(typeof(CallerDocument))]
-[JsonSerializable(typeof(User))]
-[JsonSerializable(typeof(PermissionsDocument))]
-[JsonSerializable(typeof(UsersDocument))]
 [JsonSerializable(typeof(ZNodeDocument))]
 [JsonSerializable(typeof(ImportTarget))]
 [JsonSerializable(typeof(ScenariosDocument))]

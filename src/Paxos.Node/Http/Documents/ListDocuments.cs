@@ -9,14 +9,8 @@ internal sealed record ScenarioDocument(string Name, string Title, string? Proto
 
 internal sealed record ScenariosDocument(IReadOnlyList<ScenarioDocument> Items);
 
-internal sealed record UsersDocument(IReadOnlyList<User> Users);
-
 /// <param name="User">Null: the cluster has no users.</param>
 internal sealed record CallerDocument(User? User);
-
-/// <summary>All permissions of a user. A missing list is empty.</summary>
-internal sealed record PermissionsDocument(
-    IReadOnlyList<string>? Read = null, IReadOnlyList<string>? Write = null, IReadOnlyList<string>? Admin = null);
 
 /// <param name="Data">In base64. Null: it was created without data.</param>
 /// <param name="Children">The names of the first children after the one in the request.</param>

@@ -11,9 +11,6 @@ namespace Paxos.Node.Http;
 /// </summary>
 internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers, AuditLog audit)
 {
-    public const string All = "/v1/users";
-    public const string Prefix = All + "/";
-    public const string Permissions = "/v1/permissions/";
     private const int MaxBytes = 64 * 1024;
     private const string JustChanged = "has just been changed. Look at it again.";
 
@@ -22,15 +19,15 @@ internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers,
 
     public void Map(IEndpointRouteBuilder app)
     {
-        Resource.Map(app, All, Rule.SomeAdmin).GetAndHead(ListAsync);
-        Resource.Map(app, Prefix, Rule.SomeAdmin, hasName: true).Put(AddAsync, KeyedBody).Delete(RemoveAsync, Keyed);
-        Resource.Map(app, Permissions, Rule.SomeAdmin, hasName: true).Put(SetAsync, KeyedBody);
+        Resource.Map(app, UserPaths.All, Rule.SomeAdmin).GetAndHead(ListAsync);
+        Resource.Map(app, UserPaths.Prefix, Rule.SomeAdmin, hasName: true).Put(AddAsync, KeyedBody).Delete(RemoveAsync, Keyed);
+        Resource.Map(app, UserPaths.Permissions, Rule.SomeAdmin, hasName: true).Put(SetAsync, KeyedBody);
     }
 
     /// <summary>Maps the paths on a node that has no users, to say why they do not exist.</summary>
     public static void MapAbsent(IEndpointRouteBuilder app)
     {
-        foreach (var path in (string[])[All, Prefix, Permissions])
+        foreach (var path in (string[])[UserPaths.All, UserPaths.Prefix, UserPaths.Permissions])
         {
             Resource.Map(app, path, Rule.SomeAdmin).Otherwise(_ => Task.FromResult<Problem?>(
                 Problem.NotFound("This node runs without --users, so it has no users. Start all nodes with --users.")));
@@ -41,14 +38,14 @@ internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers,
     {
         var all = await users.ReadAsync(context.RequestAborted);
         var managed = all.Values.Where(user => Refuse(context, user) is null).Select(user => user with { TokenHash = null });
-        await context.Response.WriteAsJsonAsync(new UsersDocument([.. managed]), Json.Http.UsersDocument, cancellationToken: context.RequestAborted);
+        await context.Response.WriteAsJsonAsync(new UsersDocument([.. managed]), UserJson.Http.UsersDocument, cancellationToken: context.RequestAborted);
         return null;
     }
 
     private async Task<Problem?> AddAsync(HttpContext context)
     {
         var name = RequestTarget.Name(context);
-        var user = await JsonBody.ReadAsync(context, Json.Http.User, MaxBytes);
+        var user = await JsonBody.ReadAsync(context, UserJson.Http.User, MaxBytes);
         if (!string.IsNullOrEmpty(user.Name) && user.Name != name)
             RequestInputs.ReportUnused(context, "field 'name'", "the path names another user.");
         user = user with { Name = name, TokenHash = user.TokenHash?.Trim().ToLowerInvariant() };
@@ -61,7 +58,7 @@ internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers,
     private async Task<Problem?> SetAsync(HttpContext context)
     {
         var name = RequestTarget.Name(context);
-        var given = await JsonBody.ReadAsync(context, Json.Http.PermissionsDocument, MaxBytes);
+        var given = await JsonBody.ReadAsync(context, UserJson.Http.PermissionsDocument, MaxBytes);
         var wanted = new User { Name = name, Read = given.Read!, Write = given.Write!, Admin = given.Admin! };
         if (wanted.Problem is { } wrong)
             return Problem.BadRequest(wrong);

@@ -92,4 +92,7 @@ internal readonly record struct EntryRules(ulong Number)
 
     /// <summary>A command can be an attempt (<see cref="AttemptKind"/>). Releases without these rules cannot decode it.</summary>
     public bool CommandsCanBeAttempts => Number >= 14;
+
+    /// <summary>An admin can end the claim of a lease's holder. Releases without these rules cannot decode that command.</summary>
+    public bool ClaimsCanBeEnded => Number >= 14;
 }

@@ -17,10 +17,10 @@ internal sealed class CheckedLeases(LeaseChecker checker) : IStateMachine
     public static Value Encode(LeaseCommand command) => SideBySide.Encode(Mark, command.Encode().Bytes.Span);
 
     public void Apply(in Context context, Value command, IOutput output) =>
-        leases.Apply(context, command, new Watched(checker, context.Index, hasExpired: false, output));
+        leases.Apply(context, command, new Watched(checker, context.Index, LeaseCommand.Decode(command), output));
 
     public void OnTime(in Context context, IOutput output) =>
-        leases.OnTime(context, new Watched(checker, context.Index, hasExpired: true, output));
+        leases.OnTime(context, new Watched(checker, context.Index, command: null, output));
 
     public Value Query(Value question) => leases.Query(question);
 
@@ -28,16 +28,21 @@ internal sealed class CheckedLeases(LeaseChecker checker) : IStateMachine
 
     public void Restore(Stream snapshot) => leases.Restore(snapshot);
 
-    private sealed class Watched(LeaseChecker checker, ulong index, bool hasExpired, IOutput output) : IOutput
+    /// <param name="command">Null: a deadline has passed.</param>
+    private sealed class Watched(LeaseChecker checker, ulong index, LeaseCommand? command, IOutput output) : IOutput
     {
         private static readonly string Topics = LeaseMachine.TopicOf("");
 
-        public void Result(Value result) => output.Result(result);
+        public void Result(Value result)
+        {
+            checker.Answered(command!, result, index);
+            output.Result(result);
+        }
 
         public void Notify(string topic, Value notification)
         {
             if (topic.StartsWith(Topics, StringComparison.Ordinal))
-                checker.Changed(topic[Topics.Length..], LeaseState.Decode(notification), index, hasExpired);
+                checker.Changed(topic[Topics.Length..], LeaseState.Decode(notification), index, hasExpired: command is null);
             output.Notify(topic, notification);
         }
     }

@@ -1,3 +1,4 @@
+using Paxos.Protocol;
 using Paxos.Protocol.Leases;
 using Paxos.Verification.Invariants;
 
@@ -13,6 +14,12 @@ internal sealed class LeaseChecker(LogInvariants invariants, Marks marks)
     private readonly Dictionary<string, LeaseState> holders = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ulong> tokens = new(StringComparer.Ordinal);
     private ulong changedIndex;
+
+    // The index at which an admin has first ended each ticket.
+    private readonly Dictionary<ulong, ulong> endedAt = [];
+
+    /// <summary>The leases that have had a holder, with the newest state.</summary>
+    public IReadOnlyDictionary<string, LeaseState> Holders => holders;
 
     /// <summary>A process has this lease, or waits for it.</summary>
     public void Add(HeldLease lease) => known.Add(lease);
@@ -52,6 +59,34 @@ internal sealed class LeaseChecker(LogInvariants invariants, Marks marks)
         if (holder.Token <= highest)
             invariants.Break(LogInvariant.OneHolder, $"{Describe(holder)} got lease '{lease}', and an earlier holder had token {highest}");
         tokens[lease] = holder.Token;
+    }
+
+    /// <summary>A node has applied a command. Checks that no later command accepts a ticket that an admin has ended.</summary>
+    public void Answered(LeaseCommand command, Value result, ulong index)
+    {
+        switch (command)
+        {
+            case LeaseCommand.End end when EndAnswer.Decode(result).Holder is var holder && holder.Token == end.Token:
+                if (endedAt.TryAdd(holder.Ticket, index))
+                    marks.Hit(known.Exists(each => each.Ticket == holder.Ticket && each.IsValid), LeaseMarks.Ended);
+                break;
+            case LeaseCommand.Renew:
+                foreach (var state in TicketState.Decode(result))
+                    CheckEnded(state.Ticket, state.IsValid, index, LeaseMarks.EndedRenewal);
+                break;
+            case LeaseCommand.Acquire acquire when LeaseAnswer.Decode(result) is var answer && answer.Holder.Owner == acquire.Owner:
+                CheckEnded(answer.Holder.Ticket, answer.Ticket != 0, index, LeaseMarks.EndedAcquisition);
+                break;
+        }
+    }
+
+    private void CheckEnded(ulong ticket, bool isAccepted, ulong index, string mark)
+    {
+        if (!endedAt.TryGetValue(ticket, out var ended) || index < ended)
+            return;
+        marks.Hit(true, mark);
+        if (isAccepted)
+            invariants.Break(LogInvariant.OneHolder, $"ticket {ticket} was accepted at index {index}, after an admin had ended it");
     }
 
     private static string Describe(LeaseState holder) => holder.Token == 0 ? "nobody" : $"{holder.Owner} with token {holder.Token}";

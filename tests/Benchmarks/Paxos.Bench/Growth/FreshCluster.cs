@@ -2,8 +2,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Bench.Growth.Apis;
+using Paxos.Cli.Primitives;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Bench.Growth;
 

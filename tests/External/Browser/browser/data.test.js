@@ -263,6 +263,23 @@ test('Deleting asks first, and a prefix keeps its spaces', async () => {
   await see('No key begins with this.');
 });
 
+test('Ending a lock asks first, and makes its holder lose it', async () => {
+  const headers = { 'Paxos-Lock-Secret': crypto.randomUUID() };
+  /** @type {(method: string, query: string) => Promise<Response>} */
+  const lock = (method, query) => fetch(`${cluster.urls[0]}/v1/locks/a%26b?${query}`, { method, headers });
+  const { ticket, token } = await (await lock('POST', 'timeout=1h&holder=web1')).json();
+  const { page, button, see } = await open('data/locks');
+
+  assert.match(await asked(page, 'dismiss', () => button('End lock a&b').click()), /lock "a&b" from web1/);
+  assert.equal((await lock('PUT', `ticket=${ticket}`)).status, 200);
+  await asked(page, 'accept', () => button('End lock a&b').click());
+  await see(`Token ${token} of "a&b" has ended.`);
+
+  assert.equal((await lock('PUT', `ticket=${ticket}`)).status, 410);
+  await lock('DELETE', `ticket=${ticket}`);
+  await see('There are no locks.');
+});
+
 test('A proposal goes only to the name that was looked up', async () => {
   const { page, button, see } = await open('data/decisions');
   await page.getByLabel('Name').fill('release/43');

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Registers;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 

@@ -3,7 +3,7 @@ using System.Net;
 using System.Text;
 using Paxos.Actors.Registers;
 using Paxos.Coordination;
-using Paxos.Node.Cli;
+using Paxos.Node.Tests.Processes;
 
 namespace Paxos.Node.Tests.Apps;
 
@@ -53,6 +53,27 @@ public sealed class DataRoutesTests(MemberAndClient systems) : IClassFixture<Mem
         using var output = new LastLine();
         await app.RunAsync($"watch {key}", ExitCode.NotServed, output: output);
         Assert.EndsWith($"{key} 6", output.ToString().Trim());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_data_policy_takes_the_locks_of_the_app_and_only_the_admin_policy_ends_them(bool isClient)
+    {
+        await using var app = await StartAsync("admin, data", isClient);
+        var name = $"{key}//../%2Fä";
+        await using var held = await systems.Paxos.Lock(name, new LockOptions { Timeout = TimeSpan.FromHours(1) }).AcquireAsync();
+
+        await app.RunAsync($"lock {name} --wait 0 --endpoints {app.Endpoint} dotnet", ExitCode.NotAcquired);
+        await app.RunAsync($"end lock {name} {held.Token}", ExitCode.Refused);
+        Assert.StartsWith("ended ", await app.RunAsync($"end lock {name} {held.Token}", user: WebApp.Operator));
+
+        string[] secret = [$"{LockInputs.SecretHeader}: {key}"];
+        var waiting = app.AskAsync($"POST /v1/locks/{Uri.EscapeDataString(name)}?timeout=1h&wait=true", headers: secret);
+        await Eventually.HoldsAsync(async () => (await systems.Paxos.ListLocksAsync(key)).Items is [{ Waiting: 1 }], () => "nobody waits");
+        await held.DisposeAsync();
+        Assert.Equal(200, (await waiting).Status);
+        Assert.Null(await systems.Paxos.Lock(name).TryAcquireAsync());
     }
 
     [Theory]

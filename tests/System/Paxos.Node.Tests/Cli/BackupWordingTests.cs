@@ -20,5 +20,5 @@ public sealed class BackupWordingTests
     [InlineData(false, "which were pending or no longer hosted: shop, stock.")]
     [InlineData(true, "which were not running on its node: shop, stock.")]
     public void The_warning_of_omitted_groups_names_the_cause(bool isLastCopy, string expected) =>
-        Assert.EndsWith(expected, BackupCommands.OmissionWarning(["shop", "stock"], isLastCopy));
+        Assert.EndsWith(expected, BackupCommand.OmissionWarning(["shop", "stock"], isLastCopy));
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Paxos.Node.Cli;
 using Paxos.Node.Tests.Processes;
 
 namespace Paxos.Node.Tests.Cli;

@@ -1,7 +1,6 @@
 using System.Net;
 using Paxos.Actors.Users;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Http;
 using Paxos.Node.Tests.Processes;
 

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Paxos.Coordination;
-using Paxos.Node.Cli;
 using Paxos.Node.Tests.Processes;
 
 namespace Paxos.Node.Tests.Cli;
@@ -25,7 +23,7 @@ public sealed class LockWithoutProcTests : IDisposable
 
     private readonly TemporaryDirectory folder = new();
     private readonly ConcurrentQueue<PosixSignal> signals = new();
-    private readonly HeldLock held = new();
+    private volatile bool isHeld = true;
 
     public void Dispose() => folder.Dispose();
 
@@ -38,7 +36,7 @@ public sealed class LockWithoutProcTests : IDisposable
         var tree = new ListedTree(script);
         await AppearsAsync("child");
 
-        tree.Signal(signal);
+        tree.Signal(signal, _ => true);
 
         await script.WaitForExitAsync().WaitAsync(Eventually.Bound);
         Assert.Equal(UnixSignals.ExitCodeBase + UnixSignals.NumberOf(signal), script.ExitCode);
@@ -71,7 +69,7 @@ public sealed class LockWithoutProcTests : IDisposable
         await (isAfterSignal ? TerminateAsync() : AppearsAsync("child"));
         var stat = $"/proc/{(await File.ReadAllTextAsync(folder["child"])).Trim()}/stat";
 
-        held.IsHeld = false;
+        isHeld = false;
 
         Assert.Null(await running);
         await Eventually.HoldsAsync(() => Task.FromResult(HasEnded(stat)), () => "the child goes on");
@@ -91,10 +89,10 @@ public sealed class LockWithoutProcTests : IDisposable
     }
 
     private LockedCommand Start() =>
-        LockedCommand.Start("/bin/sh", ["-c", Script, "sh", folder.Path], "job", held.Token, readsProc: false, CancellationToken.None);
+        LockedCommand.Start("/bin/sh", ["-c", Script, "sh", folder.Path], "job", token: 1, readsProc: false, CancellationToken.None);
 
     private Task<int?> RunAsync(LockedCommand command) =>
-        command.RunAsync(held, TimeSpan.FromMilliseconds(400), signals, awaitsChildren: true).WaitAsync(Eventually.Bound);
+        command.RunAsync(() => isHeld, TimeSpan.FromMilliseconds(400), signals, awaitsChildren: true).WaitAsync(Eventually.Bound);
 
     private async Task TerminateAsync()
     {
@@ -105,15 +103,4 @@ public sealed class LockWithoutProcTests : IDisposable
 
     private Task AppearsAsync(string file) =>
         Eventually.HoldsAsync(() => Task.FromResult(File.Exists(folder[file])), () => $"the script has not written {file}");
-
-    private sealed class HeldLock : IHeldLock
-    {
-        public ulong Token => 1;
-
-        public CancellationToken Lost => CancellationToken.None;
-
-        public bool IsHeld { get; set; } = true;
-
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
-    }
 }

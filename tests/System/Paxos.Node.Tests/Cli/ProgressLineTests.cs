@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Time.Testing;
-using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Cli;
 

@@ -9,9 +9,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Paxos.Actors.Registers;
-using Paxos.Node.Cli;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Node.Tests.Cli;

@@ -2,7 +2,6 @@ using System.Text;
 using Paxos.Actors.Registers;
 using Paxos.Coordination;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Http;
 
 namespace Paxos.Node.Tests.Cli;

@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Users;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Remoting.Security;
 using Paxos.ZooKeeper;
 
@@ -64,11 +63,11 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
         (MemberRoutes.Healing, "POST", "/v1/healing", "root"),
         (AcceptResultsRoute.Path, "POST", "/v1/accept-results", "root"),
         (CallerRoute.Path, "GET", "/v1/caller", "reader writer lead reader-of-all root"),
-        (UserRoutes.All, "GET", "/v1/users", "lead root"),
-        (UserRoutes.Prefix, "PUT", "/v1/users/new", "lead root"),
-        (UserRoutes.Prefix, "DELETE", "/v1/users/reader", "lead root"),
-        (UserRoutes.Prefix, "DELETE", "/v1/users/root", "root"),
-        (UserRoutes.Permissions, "PUT", "/v1/permissions/reader", "lead root"),
+        (UserPaths.All, "GET", "/v1/users", "lead root"),
+        (UserPaths.Prefix, "PUT", "/v1/users/new", "lead root"),
+        (UserPaths.Prefix, "DELETE", "/v1/users/reader", "lead root"),
+        (UserPaths.Prefix, "DELETE", "/v1/users/root", "root"),
+        (UserPaths.Permissions, "PUT", "/v1/permissions/reader", "lead root"),
         (BackupRoute.Path, "GET", "/v1/backup", "root"),
         (BackupRoute.LastCopyPath, "GET", "/v1/last-copy", "root"),
         (ZooKeeperRoutes.All, "GET", "/commands", "reader-of-all root"),

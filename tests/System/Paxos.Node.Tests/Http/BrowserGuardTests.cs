@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using Paxos.Node.Hosting;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests.Http;
 

@@ -8,7 +8,6 @@ using Microsoft.Extensions.Logging;
 using Paxos.Actors;
 using Paxos.Actors.Settings;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Remoting.Sockets;
 
 namespace Paxos.Node.Tests.Http;

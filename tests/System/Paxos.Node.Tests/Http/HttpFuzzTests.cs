@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using Paxos.Fuzzing;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests.Http;
 

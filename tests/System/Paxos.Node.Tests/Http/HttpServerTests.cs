@@ -5,7 +5,6 @@ using System.Text.Json;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests.Http;
 

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Akka.Event;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Remoting.Security;
 
 namespace Paxos.Node.Tests.Http;

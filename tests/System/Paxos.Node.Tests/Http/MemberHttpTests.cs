@@ -5,9 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
-using Paxos.Node.Cli;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Tests.Http;

@@ -11,7 +11,6 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Users;
 using Paxos.Coordination;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Tests.Http;
@@ -145,6 +144,31 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
             await ExpectAsync(forShop, method, path, rest, body, ("Authorization", "Bearer shop.secret"));
             await ExpectAsync(forRoot, method, path, rest, body);
         }
+    }
+
+    [Fact]
+    public async Task The_responses_for_locks_are_as_documented_and_need_permissions()
+    {
+        const string Lock = "/v1/locks/{name}";
+        var (shop, other) = (("Authorization", "Bearer shop.secret"), (LockInputs.SecretHeader, new string('b', 16)));
+        await ExpectAsync(400, "POST", Lock, "api");
+        await ExpectAsync(403, "POST", Lock, "api", header: shop);
+        var secret = (LockInputs.SecretHeader, new string('a', 16));
+        await ExpectAsync(200, "POST", Lock, "api?timeout=1h", header: secret);
+        var token = (await node.Paxos.ListLocksAsync("api")).Items[0].Token;
+        var claim = $"api?ticket={new LockTicket(token, 60_000, "http")}";
+
+        await ExpectAsync(409, "POST", Lock, "api", header: other);
+        await ExpectAsync(423, "POST", Lock, "api?timeout=1h&wait=1ms", header: other);
+        await ExpectAsync(200, "PUT", Lock, claim, header: secret);
+        await ExpectAsync(403, "PUT", Lock, claim, header: shop);
+        await ExpectAsync(403, "DELETE", Lock, claim, header: shop);
+        await ExpectAsync(403, "DELETE", "/v1/holders", $"?lock=api&token={token}", header: shop);
+        await ExpectAsync(409, "DELETE", "/v1/holders", $"?election=api&token={token}");
+        await ExpectAsync(200, "DELETE", "/v1/holders", $"?lock=api&token={token}");
+        await ExpectAsync(410, "PUT", Lock, claim, header: secret);
+        await ExpectAsync(410, "POST", Lock, "api", header: secret);
+        await ExpectAsync(200, "DELETE", Lock, claim, header: secret);
     }
 
     [Fact]

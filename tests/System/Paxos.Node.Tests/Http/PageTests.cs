@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.RegularExpressions;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests.Http;
 

@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Paxos.Actors.Users;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Tests.Http;

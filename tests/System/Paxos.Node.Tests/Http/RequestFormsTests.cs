@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Users;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Tests.Http;

@@ -6,7 +6,6 @@ using Paxos.Actors;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Remoting.Sockets;
 
 namespace Paxos.Node.Tests.Http;

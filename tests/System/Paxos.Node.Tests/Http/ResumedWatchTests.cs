@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Paxos.Actors.Registers;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Node.Tests.Http;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Verification.Scenarios;
 
 namespace Paxos.Node.Tests.Http;

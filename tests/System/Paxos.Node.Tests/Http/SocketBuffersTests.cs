@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests.Http;
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Paxos.Actors.Registers;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Node.Tests.Http;

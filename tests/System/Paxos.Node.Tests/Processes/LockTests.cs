@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Paxos.Node.Tests.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 
@@ -10,6 +11,15 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
 {
     // It ignores SIGTERM, and starts a process that does the same.
     private const string Stubborn = "trap '' TERM; sleep 1000 & echo \"processes $$ $!\"; wait";
+
+    // It prints a word for each SIGTERM, and ends a second after the first one.
+    private const string Counting = """
+        exec python3 -uc 'import signal, time; got = []; signal.signal(15, lambda *_: got.append(print("term"))); print("ready")
+        while not got: time.sleep(0.001)
+        time.sleep(1)'
+        """;
+
+    private static readonly string Program = string.Join(' ', NativeCli.For(["lock"], NodeProcess.Built).Select(word => $"'{word}'"));
 
     [Fact]
     public async Task Two_commands_run_one_after_the_other_and_each_has_a_higher_token()
@@ -42,6 +52,55 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         Assert.All(Numbers(holder, "processes"), process => Assert.False(IsRunning(process)));
         await using var next = Lock("signals", "true", wait: 0);
         Assert.Equal(0, await next.ExitAsync());
+    }
+
+    // Only its parent can tell a death by SIGTERM from the exit code 143. systemd counts only the death as a clean stop.
+    [Theory]
+    [InlineData("held", "echo ready; exec sleep 1000", "waiting for the lock", "killpg", "-15")]
+    [InlineData("free", "echo ready; exec sleep 1000", "ready", "killpg", "-15")]
+    [InlineData("free", "echo ready; exec sleep 1000", "ready", "kill", "-15")]
+    [InlineData("free", Counting, "ready", "killpg", "term 0")]
+    [InlineData("free", Counting, "ready", "kill", "term 0")]
+    public async Task SIGTERM_ends_it_as_it_ends_flock_and_reaches_the_command_once(
+        string state, string script, string line, string kill, string expected)
+    {
+        var name = $"unit-{Guid.NewGuid():N}";
+        await using var holder = state == "held" ? Lock(name, "echo ready; read line") : null;
+        await (holder?.WaitForLineAsync("ready") ?? Task.CompletedTask);
+        var parent = $"""
+            import os, subprocess, sys
+            unit = subprocess.Popen(sys.argv[1:], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)
+            assert "{line}" in unit.stdout.readline()
+            os.{kill}(unit.pid, 15)
+            print(*unit.stdout.read().split(), unit.wait())
+            """;
+        string[] command = ["lock", name, "--timeout", "60", "--endpoints", cluster.Endpoints, "sh", "-c", script];
+        await using var unit = new RunningProgram(["python3", "-c", parent, .. NativeCli.For(command, NodeProcess.Built), .. command]);
+
+        await unit.SucceedAsync();
+
+        Assert.Equal(expected, unit.Output);
+        var listed = await ProcessCluster.RunAsync(cluster.Endpoints, "list", "locks", "--prefix", name);
+        Assert.Matches(holder is null ? "^$" : @"token \d+$", listed);
+    }
+
+    [Fact]
+    public async Task An_admin_ends_the_lock_of_a_command_that_hangs_and_the_next_command_runs()
+    {
+        await using var holder = Lock("hung", $"echo \"token $PAXOS_LOCK_TOKEN\"; {Stubborn}", timeout: 15);
+        await holder.WaitForLineAsync("processes ");
+        await using var next = Lock("hung", $"kill -0 {Numbers(holder, "processes")[0]} 2>/dev/null || echo alone");
+        await next.WaitForLineAsync("waiting for the lock");
+        var token = Numbers(holder, "token")[0];
+
+        var other = await CommandLineRun.Of("end", "lock", "hung", $"{token + 1}", "--endpoints", cluster.Endpoints);
+        var ended = await ProcessCluster.RunAsync(cluster.Endpoints, "end", "lock", "hung", $"{token}");
+
+        Assert.Equal((ExitCode.ConditionFalse, true), (other.ExitCode, other.Error.Contains($"token {token}", StringComparison.Ordinal)));
+        Assert.Contains($"/{holder.Id}/", ended);
+        Assert.Equal((ExitCode.LockLost, 0), (await holder.ExitAsync(), await next.ExitAsync()));
+        Assert.Contains("An admin has ended it", holder.Printed);
+        Assert.Equal("alone", next.Output);
     }
 
     [Fact]
@@ -97,8 +156,8 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
     public async Task A_command_is_killed_with_its_holder_even_if_PATH_has_no_tools() => Assert.Equal(
         "137\n",
         await ShellAsync("""
-            dotnet=$(command -v dotnet); dotnet() { PATH=/nowhere "$dotnet" "$@"; }
-            paxos lock pathless --timeout 60 -- /bin/sh -c '/bin/sleep 1000 & kill -KILL $PPID; wait'
+            dotnet=$(command -v dotnet); dotnet() { "$dotnet" "$@"; }
+            PATH=/nowhere paxos lock pathless --timeout 60 -- /bin/sh -c '/bin/sleep 1000 & kill -KILL $PPID; wait'
             echo $?
             """));
 
@@ -171,7 +230,7 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
     [Fact]
     public async Task A_process_that_the_calling_shell_has_started_is_not_awaited() => Assert.Equal(
         "--help @file\n",
-        await ShellAsync($"exec dotnet exec '{NodeProcess.Built}' lock tee --endpoints {cluster.Endpoints} echo --help @file > >(cat)"));
+        await ShellAsync($"exec {Program} lock tee --endpoints {cluster.Endpoints} echo --help @file > >(cat)"));
 
     [Fact]
     public async Task Background_processes_keep_the_lock_unless_an_option_says_otherwise()
@@ -205,12 +264,12 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
     [InlineData(">/dev/full", "No space left on device")]
     [InlineData(">&-", "the standard output is closed")]
     public async Task A_watch_ends_with_the_cause_if_it_cannot_print(string redirection, string cause) =>
-        Assert.Matches($@"^paxos watch: {cause}.*\n2\n$", await ShellAsync($"paxos watch lamp 2>&1 {redirection}; echo $?"));
+        Assert.Matches($@"^paxos(ctl)? watch: {cause}.*\n2\n$", await ShellAsync($"paxos watch lamp 2>&1 {redirection}; echo $?"));
 
     // Runs bash with the signals that a terminal would give it. The function paxos calls this cluster.
     private async Task<string> ShellAsync(string script)
     {
-        var function = $$"""paxos() { dotnet exec '{{NodeProcess.Built}}' "$1" --endpoints {{cluster.Endpoints}} "${@:2}"; }; export -f paxos""";
+        var function = $$"""paxos() { {{Program}} "$1" --endpoints {{cluster.Endpoints}} "${@:2}"; }; export -f paxos""";
         using var shell = Process.Start(new ProcessStartInfo("env", ["--default-signal", "bash", "-c", $"{function}; {script}"]) { RedirectStandardOutput = true })!;
         try
         {

@@ -1,4 +1,5 @@
 using Paxos.Node.Cli;
+using Paxos.Node.Tests.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 
@@ -17,12 +18,15 @@ internal sealed class NodeProcess : RunningProgram
     public NodeProcess(
         string program, IEnumerable<string> arguments, string? outputFile = null, int? maxOpenFiles = null, IEnumerable<string>? environment = null)
         : base(
-            [.. Launcher(environment), .. Shell(outputFile, maxOpenFiles), "dotnet", "exec", program, .. arguments],
+            [.. Launcher(environment), .. Shell(outputFile, maxOpenFiles), .. Start(program, arguments), .. arguments],
             // This variable is for the tests. A node would warn of it.
             environment: [("PAXOS_PROTOCOL", null)]) => ExitTimeout = TimeSpan.FromSeconds(60);
 
     public Task WaitForLineAsync(string words) => Eventually.HoldsAsync(
         () => Task.FromResult(Printed.Contains(words, StringComparison.Ordinal)), () => $"'{words}' was not printed:\n{Printed}");
+
+    private static string[] Start(string program, IEnumerable<string> arguments) =>
+        program == Built ? NativeCli.For(arguments, program) : ["dotnet", "exec", program];
 
     private static string[] Launcher(IEnumerable<string>? environment)
     {

@@ -4,7 +4,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 

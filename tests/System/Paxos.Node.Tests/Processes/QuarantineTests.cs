@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
 using Paxos.Actors;
-using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Paxos.Node.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Paxos.Node.Primitives;
 
 namespace Paxos.Node.Tests.Processes;
 

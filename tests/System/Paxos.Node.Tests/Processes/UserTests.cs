@@ -32,7 +32,6 @@ public sealed class UserTests : IDisposable
         foreach (var id in cluster.Ids)
             Assert.Equal(0, (await AsAnnAsync(cluster, id, token)).ExitCode);
 
-        // Locks use Akka.Remote.
         Assert.Equal(0, (await LockAsync(cluster, "admin", "printer")).ExitCode);
         Assert.Equal(0, (await LockAsync(cluster, "ann", "ann/printer")).ExitCode);
         var locked = await LockAsync(cluster, "ann", "printer");

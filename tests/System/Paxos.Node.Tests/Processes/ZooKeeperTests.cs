@@ -1,5 +1,3 @@
-using Paxos.Node.Primitives;
-
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>A node with <c>--zookeeper</c>.</summary>

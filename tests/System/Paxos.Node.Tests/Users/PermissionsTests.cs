@@ -2,7 +2,6 @@ using System.Net.Http.Headers;
 using Paxos.Actors;
 using Paxos.Actors.Users;
 using Paxos.Node.Http;
-using Paxos.Node.Primitives;
 using Paxos.Node.Tests.Http;
 using Paxos.TestKit.Clusters;
 

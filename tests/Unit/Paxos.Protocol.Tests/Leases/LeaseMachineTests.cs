@@ -340,6 +340,63 @@ public sealed class LeaseMachineTests
         Assert.Null(new LeaseCommand.Release(1).Problem);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void An_ended_claim_fails_all_requests_and_stays_until_its_deadline_or_its_release(bool isRestored, bool isReleased)
+    {
+        Acquire("a");
+        Acquire("b", waits: true, timeoutMs: 5000);
+
+        Assert.Equal(new EndAnswer(new LeaseState(1, 1, "a", "", 1), 700), End("job", token: 1, atMs: 300));
+        Assert.Equal(600UL, End("job", token: 1, atMs: 400).RemainingMs);
+        if (isRestored)
+            leases.Restore(new MemoryStream(Snapshot(leases)));
+
+        Assert.Equal([new TicketState(1, IsValid: false, Token: 0), new TicketState(2, IsValid: true, Token: 0)], Renew(500, 1, 2));
+        Assert.Equal(0UL, Acquire("a", waits: true, atMs: 500).Ticket);
+        Assert.Equal(0UL, Acquire("a", process: 2, atMs: 500).Ticket);
+        Assert.Equal((TimeoutMs, "a"), (leases.DueMs, Holder().Owner));
+        if (isReleased)
+            Release(1, atMs: 600);
+        else
+            OnTime(TimeoutMs);
+        Assert.Equal("b", Holder().Owner);
+        Assert.NotEqual(0UL, Acquire("a", waits: true, atMs: TimeoutMs).Ticket);
+    }
+
+    [Theory]
+    [InlineData("job", 0)]
+    [InlineData("job", 2)]
+    [InlineData("another lease", 1)]
+    public void Another_name_or_token_ends_nothing(string lease, ulong token)
+    {
+        Acquire("a");
+        Acquire("b", waits: true);
+        var before = Snapshot(leases);
+
+        Assert.Equal(new EndAnswer(Holder(lease), 0), End(lease, token));
+
+        Assert.Equal(before, Snapshot(leases));
+    }
+
+    [Fact]
+    public void Under_rules_13_the_end_of_a_claim_is_no_command()
+    {
+        Acquire("a");
+        Assert.Throws<FormatException>(() => End("job", token: 1, rules: 13));
+        Assert.True(Renew(0, 1)[0].IsValid);
+    }
+
+    private EndAnswer End(string lease, ulong token, ulong atMs = 0, ulong rules = LogRules.EndedClaims)
+    {
+        var context = new Context(1, ++index, atMs, 0, 0, 0) { Rules = new EntryRules(rules) };
+        leases.Apply(context, new LeaseCommand.End(lease, token).Encode(), output);
+        return EndAnswer.Decode(output.Last);
+    }
+
     private static Value Command(string lease, string owner, UInt128 process, ulong timeoutMs, bool waits, string note) =>
         new LeaseCommand.Acquire(lease, owner, process, timeoutMs, waits, note).Encode();
 

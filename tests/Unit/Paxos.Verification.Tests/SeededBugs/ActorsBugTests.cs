@@ -23,6 +23,7 @@ public sealed class ActorsBugTests
         ["Paxos.Protocol"] = new(() => new ProjectSources("Paxos.Protocol", "Paxos.Protocol", OutputKind.DynamicallyLinkedLibrary)),
         ["Paxos.ZooKeeper"] = new(() => new ProjectSources("Paxos.ZooKeeper", "Paxos.ZooKeeper", OutputKind.DynamicallyLinkedLibrary)),
         ["Paxos.AspNetCore"] = new(() => new ProjectSources("Paxos.AspNetCore", "Paxos.AspNetCore", OutputKind.DynamicallyLinkedLibrary)),
+        ["Paxos.Cli"] = new(() => new ProjectSources("Paxos.Cli", "Paxos.Cli", OutputKind.DynamicallyLinkedLibrary)),
         ["Paxos.Node"] = new(() => new ProjectSources("Paxos.Node", "paxos", OutputKind.ConsoleApplication)),
     };
 

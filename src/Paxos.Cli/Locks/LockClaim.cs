@@ -1,0 +1,179 @@
+using System.Diagnostics;
+using Paxos.Protocol.Leases;
+
+namespace Paxos.Cli.Locks;
+
+/// <summary>The claim of this process to a lock. It asks for the lock, renews it, and gives it up when it is disposed.</summary>
+internal sealed class LockClaim : IAsyncDisposable
+{
+    /// <summary>The pause after a request that no node has settled.</summary>
+    public static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+
+    // A holder renews five times in a timeout, and gives up one fifth before the lock can go to the next one.
+    private const int Fifths = 5;
+
+    // Shorter than the time for which proxies wait for an answer.
+    private static readonly TimeSpan LongestRequest = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReleaseWithin = TimeSpan.FromSeconds(5);
+
+    // A claim that is not held now was probably cut off. It expires by itself.
+    private static readonly TimeSpan WithdrawWithin = TimeSpan.FromSeconds(2);
+
+    private readonly Lock gate = new();
+    private readonly long start = Stopwatch.GetTimestamp();
+    private readonly CancellationTokenSource ending = new();
+    private readonly NodeClient node;
+    private readonly HedgedRequest hedged;
+    private readonly LockClient client;
+    private readonly TimeSpan timeout;
+    private LeaseHold hold;
+    private string? ticket;
+
+    // A request may have made a claim whose ticket this process does not know.
+    private bool isInDoubt;
+
+    public LockClaim(NodeClient node, IReadOnlyList<Uri> endpoints, string name, TimeSpan timeout)
+    {
+        (this.node, this.timeout, Margin) = (node, timeout, timeout / Fifths);
+        (hedged, client, hold) = (new HedgedRequest(node, endpoints, Margin), new LockClient(node, name, timeout), NewHold());
+    }
+
+    /// <summary>The time from the loss of the lock until another process can get it. It is also the time between two renewals.</summary>
+    public TimeSpan Margin { get; }
+
+    public ulong Token => hold.Token;
+
+    /// <summary>Why a node has refused a renewal, or null.</summary>
+    public string? Refusal { get; private set; }
+
+    /// <summary>True only if nobody else can hold the lock now. Once it is false, it stays so.</summary>
+    public bool IsHeld
+    {
+        get
+        {
+            lock (gate)
+            {
+                if (!hold.IsValidAt(NowMs))
+                    hold.End();
+                return !hold.HasEnded;
+            }
+        }
+    }
+
+    private ulong NowMs => (ulong)Stopwatch.GetElapsedTime(start).TotalMilliseconds;
+
+    /// <summary>Sends one request for the lock. If <see cref="TryKeep"/> then fails, the next request renews the claim.</summary>
+    /// <param name="wait">The request may end sooner, because it must renew the place in the queue. Zero: it does not join the queue.</param>
+    public async Task<Outcome> AskAsync(TimeSpan wait, CancellationToken ct)
+    {
+        wait = new[] { wait, Margin, LongestRequest }.Min();
+        ulong sentMs = 0;
+        var outcome = await EndpointRound.RunAsync(node, hedged.Endpoints, AskOneAsync, longer: wait, isRead: false, ct);
+        if (outcome is not { Answer: { } answer, Endpoint: { } endpoint })
+            return outcome;
+        hedged.Prefer(endpoint);
+        (hold, isInDoubt, ticket) = (NewHold(), false, TicketIn(answer) ?? ticket);
+        if (answer is Answer.Document<LockDocument> held)
+            hold.OnRenewed(sentMs, held.Content.Token);
+        return outcome;
+
+        async Task<Answer> AskOneAsync(Uri at, CancellationToken each)
+        {
+            // If a node hangs, the next one must get the request before the place in the queue expires.
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(each);
+            if (ticket is not null)
+                limit.CancelAfter(timeout / 2);
+            sentMs = NowMs;
+            var said = await client.AcquireAsync(at, wait, limit.Token);
+            isInDoubt |= said is Answer.Unknown;
+            return said;
+        }
+    }
+
+    /// <summary>Begins the renewals, if the last answer has granted the lock with enough time for the first one.</summary>
+    public bool TryKeep()
+    {
+        if (!hold.IsValidAt(NowMs + (ulong)Margin.TotalMilliseconds))
+            return false;
+        _ = KeepAsync(ticket!, ending.Token);
+        return true;
+    }
+
+    /// <summary>Releases the lock, or leaves its queue. If no node answers in time, the claim expires.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        using var limit = new CancellationTokenSource(IsHeld || Refusal is not null ? ReleaseWithin : WithdrawWithin);
+        await ending.CancelAsync();
+        ending.Dispose();
+        try
+        {
+            if (isInDoubt)
+                ticket = TicketIn(await SettleAsync((at, each) => client.AcquireAsync(at, TimeSpan.Zero, each), limit.Token)) ?? ticket;
+            if (ticket is not null)
+                await SettleAsync((at, each) => client.ReleaseAsync(at, ticket, each), limit.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // The cluster ends the claim after its timeout.
+        }
+    }
+
+    private static string? TicketIn(Answer? answer) =>
+        (answer as Answer.Document<LockDocument>)?.Content.Ticket ?? (answer as Answer.Document<Problem>)?.Content.Ticket;
+
+    private LeaseHold NewHold() => new((ulong)timeout.TotalMilliseconds, (ulong)Margin.TotalMilliseconds);
+
+    // Returns null if a node has refused the request for good.
+    private async Task<Answer?> SettleAsync(Func<Uri, CancellationToken, Task<Answer>> ask, CancellationToken ct)
+    {
+        while (true)
+        {
+            if (await hedged.RunAsync(ask, ct) is { Endpoint: not null } outcome)
+                return outcome.Answer;
+            await Task.Delay(RetryAfter, ct);
+        }
+    }
+
+    // A renewal without an answer does not delay the next one, and its late answer still counts.
+    private async Task KeepAsync(string held, CancellationToken ct)
+    {
+        var dueMs = hold.ValidUntilMs - (ulong)(timeout - (2 * Margin)).TotalMilliseconds;
+        await Task.Delay(TimeSpan.FromMilliseconds(dueMs - Math.Min(dueMs, NowMs)), ct);
+        while (IsHeld)
+        {
+            var next = Task.Delay(Margin, ct);
+            _ = RenewAsync(held, next, ct);
+            await next;
+        }
+    }
+
+    private async Task RenewAsync(string held, Task next, CancellationToken ct)
+    {
+        do
+        {
+            var sentMs = NowMs;
+            var outcome = await hedged.RunAsync((at, each) => client.RenewAsync(at, held, each), ct);
+            if (outcome.Endpoint is not null)
+            {
+                OnAnswer(outcome, sentMs);
+                return;
+            }
+            await Task.Delay(RetryAfter, ct);
+        }
+        while (!next.IsCompleted);
+    }
+
+    private void OnAnswer(Outcome outcome, ulong sentMs)
+    {
+        lock (gate)
+        {
+            if (outcome.Answer is Answer.Document<LockDocument> renewed)
+            {
+                hold.OnRenewed(sentMs, renewed.Content.Token);
+                return;
+            }
+            hold.End();
+            Refusal ??= outcome.Answer is null ? string.Concat(outcome.Said).Trim() : "An admin has ended it, or it has expired.";
+        }
+    }
+}
