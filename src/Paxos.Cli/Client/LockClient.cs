@@ -1,12 +1,13 @@
 using System.Net;
-using System.Security.Cryptography;
 
 namespace Paxos.Cli.Client;
 
 /// <summary>Sends the requests for one claim to a lock. Each request can be repeated at another node.</summary>
 internal sealed class LockClient(NodeClient node, string name, TimeSpan timeout)
 {
-    private readonly string secret = RandomNumberGenerator.GetHexString(32);
+    // A GUID has 122 bits from the operating system's secure generator. RandomNumberGenerator would load OpenSSL, which takes longer
+    // than the requests.
+    private readonly string secret = Guid.NewGuid().ToString("N");
 
     // The slashes are escaped too, because a URL has no empty segments, and none that are dots.
     private readonly string path = LockRoutes.Prefix + Uri.EscapeDataString(name);

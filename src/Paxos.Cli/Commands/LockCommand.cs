@@ -82,6 +82,9 @@ internal static class LockCommand
             received.Enqueue(context.Signal);
             interrupted.Cancel();
         })).ToList();
+        var readsProc = OperatingSystem.IsLinux();
+        var preparing = Task.Run(() => LockedCommand.Prepare(readsProc));
+        var isStarted = false;
         try
         {
             using var node = run.Connect();
@@ -90,7 +93,8 @@ internal static class LockCommand
             if (await waiting.AcquireAsync(wait, interrupted.Token) is not ExitCode.Done and var failure)
                 return failure;
             using var command = LockedCommand.Start(
-                job.Program, job.Arguments, name, claim.Token, readsProc: OperatingSystem.IsLinux(), interrupted.Token);
+                await preparing, job.Program, job.Arguments, name, claim.Token, readsProc, interrupted.Token);
+            isStarted = true;
             if (await command.RunAsync(() => claim.IsHeld, claim.Margin, signals, job.AwaitsChildren) is { } exitCode)
                 return exitCode;
             var why = claim.Refusal ?? "Does a majority of the nodes run ('paxos status')?";
@@ -104,6 +108,11 @@ internal static class LockCommand
         }
         finally
         {
+            if (!isStarted && await preparing is { } unused)
+            {
+                unused.Dismiss();
+                unused.Dispose();
+            }
             handlers.ForEach(handler => handler.Dispose());
         }
     }

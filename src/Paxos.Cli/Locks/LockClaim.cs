@@ -138,12 +138,15 @@ internal sealed class LockClaim : IAsyncDisposable
     private async Task KeepAsync(string held, CancellationToken ct)
     {
         var dueMs = hold.ValidUntilMs - (ulong)(timeout - (2 * Margin)).TotalMilliseconds;
-        await Task.Delay(TimeSpan.FromMilliseconds(dueMs - Math.Min(dueMs, NowMs)), ct);
-        while (IsHeld)
+        var next = Task.Delay(TimeSpan.FromMilliseconds(dueMs - Math.Min(dueMs, NowMs)), ct);
+        while (true)
         {
-            var next = Task.Delay(Margin, ct);
+            // The first exception of a process takes longer than the release.
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (ct.IsCancellationRequested || !IsHeld)
+                return;
+            next = Task.Delay(Margin, ct);
             _ = RenewAsync(held, next, ct);
-            await next;
         }
     }
 

@@ -32,31 +32,31 @@ internal sealed class LockedCommand : IDisposable
         listed = readsProc || OperatingSystem.IsWindows() ? null : new ListedTree(process);
     }
 
-    /// <param name="program">The path of the program.</param>
+    /// <summary>Prepares this process for a command, and returns its guard, or null. It can run during the wait for the lock.</summary>
     /// <param name="readsProc">True on Linux. Another Unix finds the command's processes with ps.</param>
+    public static CommandGuard? Prepare(bool readsProc)
+    {
+        if (readsProc)
+            ProcessTree.KeepOrphans();
+        if (OperatingSystem.IsWindows())
+            return null;
+        UnixSignals.RestoreBrokenPipeForChildren();
+        return CommandGuard.TryStart(readsProc);
+    }
+
+    /// <param name="guard">From <see cref="Prepare"/>.</param>
+    /// <param name="program">The path of the program.</param>
     /// <exception cref="CommandNotStartedException">The program cannot be executed.</exception>
     /// <exception cref="OperationCanceledException">The caller was interrupted before the command started.</exception>
     public static LockedCommand Start(
-        string program, IEnumerable<string> arguments, string name, ulong token, bool readsProc, CancellationToken ct)
+        CommandGuard? guard, string program, IEnumerable<string> arguments, string name, ulong token, bool readsProc, CancellationToken ct)
     {
         var start = new ProcessStartInfo(program, arguments);
         start.Environment["PAXOS_LOCK_NAME"] = name;
         start.Environment["PAXOS_LOCK_TOKEN"] = token.ToString(CultureInfo.InvariantCulture);
-        if (readsProc)
-            ProcessTree.KeepOrphans();
-        CommandGuard? guard = null;
-        if (!OperatingSystem.IsWindows())
-        {
-            UnixSignals.RestoreBrokenPipeForChildren();
-            guard = CommandGuard.TryStart(readsProc);
-            guard?.Mark(start);
-        }
-        // After the start of the guard, which takes time. The terminal does not repeat a Ctrl-C for a command that starts later.
-        if (ct.IsCancellationRequested)
-        {
-            guard?.Dispose();
-            throw new OperationCanceledException(ct);
-        }
+        guard?.Mark(start);
+        // The terminal does not repeat a Ctrl-C for a command that starts later.
+        ct.ThrowIfCancellationRequested();
         try
         {
             var job = OperatingSystem.IsWindows() ? CommandJob.TryEnter() : null;
@@ -66,7 +66,6 @@ internal sealed class LockedCommand : IDisposable
         }
         catch (Win32Exception e)
         {
-            guard?.Dispose();
             var code = e.NativeErrorCode == NoSuchFile ? ExitCode.CommandNotFound : ExitCode.CannotExecute;
             throw new CommandNotStartedException(code, e.Message);
         }
@@ -85,11 +84,11 @@ internal sealed class LockedCommand : IDisposable
         var heldAt = Stopwatch.GetTimestamp();
         // The first process may end before the others. If the command is to end, the lock is held until all of them have ended.
         var (isEnding, isTerminated) = (false, false);
-        var (wasRunning, isCutShort) = (true, false);
+        var (wasRunning, isCutShort, hasPaused) = (true, false, false);
         PosixSignal? first = null;
         // Not null while a SIGTERM waits to be passed on. The result says whether the whole process group has got it.
         Task<bool>? termination = null;
-        while (!process.HasExited || ((isEnding || awaitsChildren) && IsAnyLeft()))
+        while (!process.HasExited is var runs && (runs || ((isEnding || awaitsChildren) && IsAnyLeft())))
         {
             while (signals.TryDequeue(out var signal))
             {
@@ -108,9 +107,9 @@ internal sealed class LockedCommand : IDisposable
                 Signal(PosixSignal.SIGTERM, id => terminated.Add(id) && !(wasForGroup && UnixSignals.IsInOwnGroup(id)));
             }
             wasRunning &= !process.HasExited;
-            if (readsProc)
-                ProcessTree.ReapOrphans(process.Id, guard?.Id);
-            guard?.Watch(Roots());
+            // A short command ends before the first pause does, and then needs no listing.
+            if (hasPaused)
+                WatchProcesses();
             var now = Stopwatch.GetTimestamp();
             var isHeld = holds();
             if (isHeld)
@@ -129,7 +128,8 @@ internal sealed class LockedCommand : IDisposable
             if (!isHeld && Stopwatch.GetElapsedTime(heldAt, now) > margin / 2)
                 Signal(UnixSignals.Kill);
             var paused = Task.Delay(pause);
-            await Task.WhenAny(paused, process.HasExited ? paused : exited, termination ?? paused);
+            await Task.WhenAny(paused, runs ? exited : paused, termination ?? paused);
+            hasPaused = true;
         }
         guard?.Watch();
         // A signal to the whole process group may have ended the background processes before it could be passed on.
@@ -165,6 +165,13 @@ internal sealed class LockedCommand : IDisposable
             start.FileName = "/bin/sh";
             return Process.Start(start)!;
         }
+    }
+
+    private void WatchProcesses()
+    {
+        if (readsProc)
+            ProcessTree.ReapOrphans(process.Id, guard?.Id);
+        guard?.Watch(Roots());
     }
 
     // The guard needs the ids of orphans, because a process that sets its title overwrites the mark in its environment.

@@ -29,7 +29,9 @@ internal static class ProcessTree
     /// <remarks>The processes that exist already are no part of the tree.</remarks>
     public static void KeepOrphans()
     {
-        inherited = [.. All().Select(process => (process.Id, process.Stat[StartTime]))];
+        // Without a child, there is no descendant, and the scan of all processes can be skipped.
+        var hasChild = PeekAtChild(0, 0, new int[SignalInfoInts], EndedWithoutWaiting) == 0;
+        inherited = hasChild ? [.. All().Select(process => (process.Id, process.Stat[StartTime]))] : [];
         _ = Control(SetChildSubreaper, 1, 0, 0, 0);
     }
 
@@ -51,7 +53,10 @@ internal static class ProcessTree
 
     /// <summary>Returns true if the tree has a process. A zombie counts until it is reaped, because the scan may miss its child.</summary>
     /// <inheritdoc cref="Find"/>
-    public static bool HasAny(int? except) => Started(except).Any(process => ParentOf(process.Stat) == Environment.ProcessId);
+    /// <remarks>Some kernels are built without the lists of children.</remarks>
+    public static bool HasAny(int? except) => File.Exists("/proc/thread-self/children")
+        ? Children(except).Any()
+        : Started(except).Any(process => ParentOf(process.Stat) == Environment.ProcessId);
 
     /// <summary>Returns the ids of this process's own children, including adopted orphans. It does not scan all processes.</summary>
     /// <inheritdoc cref="Find"/>

@@ -88,8 +88,8 @@ public sealed class LockWithoutProcTests : IDisposable
         }
     }
 
-    private LockedCommand Start() =>
-        LockedCommand.Start("/bin/sh", ["-c", Script, "sh", folder.Path], "job", token: 1, readsProc: false, CancellationToken.None);
+    private LockedCommand Start() => LockedCommand.Start(
+        LockedCommand.Prepare(readsProc: false), "/bin/sh", ["-c", Script, "sh", folder.Path], "job", 1, readsProc: false, default);
 
     private Task<int?> RunAsync(LockedCommand command) =>
         command.RunAsync(() => isHeld, TimeSpan.FromMilliseconds(400), signals, awaitsChildren: true).WaitAsync(Eventually.Bound);
