@@ -16,7 +16,8 @@ internal static class LeaseEnding
         var (command, options) = (new LeaseCommand.End(name, token), new CallOptions { NeededRules = LogRules.EndedClaims });
         try
         {
-            return EndAnswer.Decode(await LeaseKeeper.Of(paxos).Calls.ApplyAsync(command.Encode(), null, ct, options).ConfigureAwait(false));
+            var ending = LeaseKeeper.Of(paxos).Calls.ApplyAsync(command.Encode(), null, ct, options);
+            return EndAnswer.Decode(await ending.ConfigureAwait(false));
         }
         // A client's member may run an older release, which decodes a command before it proposes it.
         catch (ArgumentException e) when (e.Message.Contains(LeaseCommand.NoSuchCommand, StringComparison.Ordinal))

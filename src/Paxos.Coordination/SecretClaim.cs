@@ -13,7 +13,7 @@ namespace Paxos.Coordination;
 /// </summary>
 /// <remarks>
 /// Invariant: a ticket is renewed or released only after the log has shown that it belongs to the secret's owner. A ticket never changes
-/// its owner, so a late command affects no other claim. All commands exist under the oldest log rules.
+/// its owner, so a late command ends no other claim. All commands exist under the oldest log rules.
 /// </remarks>
 internal sealed class SecretClaim
 {
@@ -50,7 +50,8 @@ internal sealed class SecretClaim
     {
         await foreach (var @event in keeper.WatchTopicAsync(LeaseMachine.TopicOf(process), isInternal: true, ct).ConfigureAwait(false))
         {
-            if (@event.Kind == TopicEventKind.Notification && TicketState.Decode(@event.Notification)[0] is var state && state.Ticket == ticket)
+            var state = @event.Kind == TopicEventKind.Notification ? TicketState.Decode(@event.Notification)[0] : default;
+            if (state.Ticket == ticket)
                 return state.Token;
             if (@event.Kind == TopicEventKind.Reset && await ReadAsync(ct).ConfigureAwait(false) is var holder && holder.Ticket == ticket)
                 return holder.Token;
@@ -71,10 +72,11 @@ internal sealed class SecretClaim
     public async Task<bool> ReleaseAsync(ulong ticket, CancellationToken ct)
     {
         var holder = await ReadAsync(ct).ConfigureAwait(false);
-        // Only a repeated request tells the ticket of a waiting owner. If it takes a lease that has just become free, that ends at once.
+        // Only a repeated request tells the ticket of a waiting owner. It renews the claim, or makes one that expires at once. During a
+        // grace period there is no holder, and only a request that waits gets an answer.
         var isOwn = holder.Ticket == ticket
             ? Owns(holder)
-            : holder.Waiting > 0 && (await AcquireAsync(timeoutMs: 1, waits: false, ct).ConfigureAwait(false)).Ticket == ticket;
+            : holder.Waiting > 0 && (await AcquireAsync(timeoutMs: 1, waits: holder.Token == 0, ct).ConfigureAwait(false)).Ticket == ticket;
         if (isOwn)
             await keeper.Calls.ApplyAsync(new LeaseCommand.Release(ticket).Encode(), null, ct).ConfigureAwait(false);
         return isOwn;

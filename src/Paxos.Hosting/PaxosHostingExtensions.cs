@@ -175,12 +175,12 @@ public static class PaxosHostingExtensions
     public static IServiceCollection AddPaxos(this IServiceCollection services)
     {
         services.TryAddSingleton(provider => Started<PaxosExtension>(provider) ?? throw (Started<PaxosByRole>(provider) is null
-            ? Missing("WithPaxos")
+            ? AppCalls.Missing("WithPaxos")
             : new InvalidOperationException("This node is a client, because it lacks the role in paxos.cluster-role. Inject IPaxos.")));
-        services.TryAddSingleton(provider => Started<PaxosClient>(provider) ?? throw Missing("WithPaxosClient"));
-        services.TryAddSingleton(RealPaxos);
+        services.TryAddSingleton(provider => Started<PaxosClient>(provider) ?? throw AppCalls.Missing("WithPaxosClient"));
+        services.TryAddSingleton(AppCalls.Of);
         // Not through the injected IPaxos, because its decorator may inject ICoordination.
-        services.TryAddSingleton<ICoordination>(provider => new InjectedCoordination(RealPaxos(provider)));
+        services.TryAddSingleton<ICoordination>(provider => new InjectedCoordination(AppCalls.Of(provider)));
         services.TryAddSingleton(provider => provider.GetRequiredService<PaxosExtension>().Members);
         services.TryAddSingleton(provider => provider.GetRequiredService<IPaxos>().Registers);
         return services;
@@ -219,15 +219,10 @@ public static class PaxosHostingExtensions
         return builder;
     }
 
-    internal static IPaxos RealPaxos(IServiceProvider provider) =>
-        PaxosByRole.CallerIn(provider.GetRequiredService<ActorSystem>()) ?? throw Missing("WithPaxos or WithPaxosClient");
-
     private static T? Started<T>(IServiceProvider provider)
         where T : class, IExtension =>
         provider.GetRequiredService<ActorSystem>().TryGetExtension<T>(out var extension) ? extension : null;
 
-    private static InvalidOperationException Missing(string method) =>
-        new($"The actor system was created without Paxos. Call {method} in AddAkka.");
 
     // Akka.NET creates the extensions in this order.
     private static AkkaConfigurationBuilder WithPaxosExtension<T>(this AkkaConfigurationBuilder builder, bool waitsUntilReady)

@@ -20,18 +20,23 @@ internal sealed class HedgedRequest(NodeClient node, IReadOnlyList<Uri> endpoint
     public void Prefer(Uri endpoint) => preferred = endpoint;
 
     /// <summary>Returns the first success or final refusal, or what all nodes have said. Several calls may run at once.</summary>
-    public async Task<Outcome> RunAsync(Func<Uri, CancellationToken, Task<Answer>> ask, CancellationToken ct)
+    public Task<Outcome> RunAsync(Func<Uri, CancellationToken, Task<Answer>> ask, CancellationToken ct) =>
+        RunAsync(ask, firstPatience: patience, laterPatience: patience, ct);
+
+    /// <inheritdoc cref="RunAsync(Func{Uri, CancellationToken, Task{Answer}}, CancellationToken)"/>
+    public async Task<Outcome> RunAsync(
+        Func<Uri, CancellationToken, Task<Answer>> ask, TimeSpan firstPatience, TimeSpan laterPatience, CancellationToken ct)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var untried = new Queue<Uri>(Endpoints);
         var (running, failures) = (new List<Task<Outcome>>(), new List<Outcome>());
         try
         {
-            while (untried.Count + running.Count > 0)
+            for (var pause = firstPatience; untried.Count + running.Count > 0; pause = laterPatience)
             {
                 if (untried.TryDequeue(out var next))
                     running.Add(EndpointRound.RunAsync(node, [next], ask, ending.Token));
-                var overdue = Task.Delay(untried.Count > 0 ? patience : Timeout.InfiniteTimeSpan, ending.Token);
+                var overdue = Task.Delay(untried.Count > 0 ? pause : Timeout.InfiniteTimeSpan, ending.Token);
                 var ended = await Task.WhenAny([.. running, overdue]);
                 ct.ThrowIfCancellationRequested();
                 if (ended is not Task<Outcome> answered)

@@ -12,7 +12,7 @@ internal sealed class LockClient(NodeClient node, string name, TimeSpan timeout)
     // The slashes are escaped too, because a URL has no empty segments, and none that are dots.
     private readonly string path = LockRoutes.Prefix + Uri.EscapeDataString(name);
 
-    /// <summary>The answer is a document with a <see cref="LockDocument"/>, or with the <see cref="Problem"/> of a lock that is not free.</summary>
+    /// <summary>The answer has a <see cref="LockDocument"/>, or the <see cref="Problem"/> of a lock that is not held.</summary>
     /// <param name="wait">Zero: the claim does not join the queue.</param>
     public Task<Answer> AcquireAsync(Uri endpoint, TimeSpan wait, CancellationToken ct)
     {
@@ -38,7 +38,7 @@ internal sealed class LockClient(NodeClient node, string name, TimeSpan timeout)
                     ? new Answer.Document<LockDocument>(held)
                     : null;
         }
-        if (response.StatusCode is not (HttpStatusCode.NotFound or HttpStatusCode.Conflict or HttpStatusCode.Gone or HttpStatusCode.Locked))
+        if ((int)response.StatusCode is not (404 or 409 or 410 or 423 or 507))
             return null;
         return await NodeClient.ProblemAsync(response, ct) switch
         {
@@ -46,7 +46,9 @@ internal sealed class LockClient(NodeClient node, string name, TimeSpan timeout)
             // During an upgrade, another node may have the routes.
             { Type: Problem.NoPath } => new Answer.Unreachable(
                 "it serves no locks over HTTP. A node needs release 0.6.0 or later, and an app also needs MapPaxosData"),
-            { Type: Problem.LeasesOff } => new Answer.Invalid("this cluster has no locks. Remove the setting paxos.leases = off on all nodes."),
+            { Type: Problem.LeasesOff } => new Answer.Invalid(
+                "this cluster has no locks. Remove the setting paxos.leases = off on all nodes."),
+            { Status: 507 } full => new Answer.Invalid(full.Detail, ExitCode.Refused),
             var problem => new Answer.Document<Problem>(problem),
         };
     }

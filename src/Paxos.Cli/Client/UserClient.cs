@@ -10,7 +10,10 @@ internal sealed class UserClient(NodeClient node)
     private bool isUnknown;
 
     public Task<Answer> AddAsync(Uri endpoint, User user, CancellationToken ct) => ChangeAsync(
-        () => new HttpRequestMessage(HttpMethod.Put, PathOf(endpoint, user.Name)) { Content = JsonContent.Create(user, UserJson.Http.User) },
+        () => new HttpRequestMessage(HttpMethod.Put, PathOf(endpoint, user.Name))
+        {
+            Content = JsonContent.Create(user, UserJson.Http.User),
+        },
         ct);
 
     public Task<Answer> SetAsync(Uri endpoint, User user, CancellationToken ct)

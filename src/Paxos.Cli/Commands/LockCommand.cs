@@ -92,14 +92,20 @@ internal static class LockCommand
             var waiting = new LockWait(claim, name, line => run.Error.WriteLine(Printable.Line($"{run.Name}: {line}")), run.NobodyThere);
             if (await waiting.AcquireAsync(wait, interrupted.Token) is not ExitCode.Done and var failure)
                 return failure;
-            using var command = LockedCommand.Start(
-                await preparing, job.Program, job.Arguments, name, claim.Token, readsProc, interrupted.Token);
+            var guard = await preparing;
+            if (!claim.IsHeld)
+            {
+                await run.Error.WriteLineAsync($"{run.Name}: the lock '{name}' was lost before the command could start.");
+                return ExitCode.LockLost;
+            }
+            using var command = LockedCommand.Start(guard, job.Program, job.Arguments, name, claim.Token, readsProc, interrupted.Token);
             isStarted = true;
             if (await command.RunAsync(() => claim.IsHeld, claim.Margin, signals, job.AwaitsChildren) is { } exitCode)
                 return exitCode;
             var why = claim.Refusal ?? "Does a majority of the nodes run ('paxos status')?";
             await run.Error.WriteLineAsync($"{run.Name}: the lock '{name}' was lost, so the command was ended. {why}");
-            command.EndAfterLoss();
+            if (!await command.EndAfterLossAsync())
+                claim.LeaveToExpire();
             return ExitCode.LockLost;
         }
         catch (OperationCanceledException) when (received.TryPeek(out var signal))

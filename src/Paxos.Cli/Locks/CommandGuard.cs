@@ -90,6 +90,15 @@ internal sealed class CommandGuard : IDisposable
     /// <summary>Tells the guard that the lock is about to be released, so that it exits without killing anything.</summary>
     public void Dismiss() => Tell("");
 
+    /// <summary>Lets the guard kill the remaining processes. Returns false if it has not finished in time.</summary>
+    public async Task<bool> KillRestAsync()
+    {
+        input.Dispose();
+        var exited = shell.WaitForExitAsync();
+        await exited.WaitAsync(AnswerTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return exited.IsCompletedSuccessfully;
+    }
+
     public void Dispose()
     {
         input.Dispose();
@@ -98,6 +107,7 @@ internal sealed class CommandGuard : IDisposable
 
     // The script reads lines with the ids to watch, and an empty line at the end. If its input closes earlier, 'paxos lock' has died.
     // The mark in $1 finds the processes whose ids have not been sent.
+    // A SIGTERM before the first id may have missed the command, so it is not reported.
     // SIGTERM may interrupt read. The script must not name the program, or else 'pkill -f paxos' would look like a signal to the group.
     // It stops each process before it lists the children, so that no new child can appear.
     private static string ScriptWith(string lists) => $$"""
@@ -106,7 +116,7 @@ internal sealed class CommandGuard : IDisposable
         trap '' HUP INT QUIT PIPE
         trap 'state=terminated interrupted=yes' TERM
         PATH=/usr/bin:/bin:$PATH
-        watched= state= interrupted=
+        watched= state= interrupted= started=
         echo ready
         exec 3>&1 >/dev/null 2>&1
         end() {
@@ -116,7 +126,7 @@ internal sealed class CommandGuard : IDisposable
         }
         while read -r order ids || { [ -n "$interrupted" ] && interrupted= order=again; }; do
           case $order in
-            watch) watched=$ids ;;
+            watch) watched=$ids; [ -n "$started" ] || started=yes state= ;;
             report) echo "$state" >&3; state= ;;
             '') exit ;;
           esac

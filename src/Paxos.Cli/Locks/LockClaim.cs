@@ -12,8 +12,10 @@ internal sealed class LockClaim : IAsyncDisposable
     // A holder renews five times in a timeout, and gives up one fifth before the lock can go to the next one.
     private const int Fifths = 5;
 
-    // Shorter than the time for which proxies wait for an answer.
-    private static readonly TimeSpan LongestRequest = TimeSpan.FromSeconds(30);
+    // If the waiter's node hangs, a granted lock is idle for these two times.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan ReleaseWithin = TimeSpan.FromSeconds(5);
 
     // A claim that is not held now was probably cut off. It expires by itself.
@@ -63,12 +65,15 @@ internal sealed class LockClaim : IAsyncDisposable
     private ulong NowMs => (ulong)Stopwatch.GetElapsedTime(start).TotalMilliseconds;
 
     /// <summary>Sends one request for the lock. If <see cref="TryKeep"/> then fails, the next request renews the claim.</summary>
-    /// <param name="wait">The request may end sooner, because it must renew the place in the queue. Zero: it does not join the queue.</param>
+    /// <param name="wait">Zero: the claim does not join the queue. The request may end sooner, so that the next one renews it.</param>
     public async Task<Outcome> AskAsync(TimeSpan wait, CancellationToken ct)
     {
-        wait = new[] { wait, Margin, LongestRequest }.Min();
-        ulong sentMs = 0;
-        var outcome = await EndpointRound.RunAsync(node, hedged.Endpoints, AskOneAsync, longer: wait, isRead: false, ct);
+        wait = new[] { wait, Margin, LongestWait }.Min();
+        var sentMs = NowMs;
+        var outcome = await (ticket is null
+            ? EndpointRound.RunAsync(node, hedged.Endpoints, (at, each) => client.AcquireAsync(at, wait, each), wait, isRead: false, ct)
+            : AskAgainAsync(wait, ct));
+        isInDoubt |= outcome.ExitCode == ExitCode.Unknown;
         if (outcome is not { Answer: { } answer, Endpoint: { } endpoint })
             return outcome;
         hedged.Prefer(endpoint);
@@ -76,18 +81,6 @@ internal sealed class LockClaim : IAsyncDisposable
         if (answer is Answer.Document<LockDocument> held)
             hold.OnRenewed(sentMs, held.Content.Token);
         return outcome;
-
-        async Task<Answer> AskOneAsync(Uri at, CancellationToken each)
-        {
-            // If a node hangs, the next one must get the request before the place in the queue expires.
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(each);
-            if (ticket is not null)
-                limit.CancelAfter(timeout / 2);
-            sentMs = NowMs;
-            var said = await client.AcquireAsync(at, wait, limit.Token);
-            isInDoubt |= said is Answer.Unknown;
-            return said;
-        }
     }
 
     /// <summary>Begins the renewals, if the last answer has granted the lock with enough time for the first one.</summary>
@@ -98,6 +91,12 @@ internal sealed class LockClaim : IAsyncDisposable
         _ = KeepAsync(ticket!, ending.Token);
         return true;
     }
+
+    /// <summary>Prevents the release.</summary>
+    public void LeaveToExpire() => ticket = null;
+
+    /// <summary>Tries once to release a claim that an admin has ended before its work began. The next request makes a new claim.</summary>
+    public Task ReleaseEndedAsync(CancellationToken ct) => hedged.RunAsync((at, each) => client.ReleaseAsync(at, ticket!, each), ct);
 
     /// <summary>Releases the lock, or leaves its queue. If no node answers in time, the claim expires.</summary>
     public async ValueTask DisposeAsync()
@@ -122,6 +121,15 @@ internal sealed class LockClaim : IAsyncDisposable
         (answer as Answer.Document<LockDocument>)?.Content.Ticket ?? (answer as Answer.Document<Problem>)?.Content.Ticket;
 
     private LeaseHold NewHold() => new((ulong)timeout.TotalMilliseconds, (ulong)Margin.TotalMilliseconds);
+
+    // If a node hangs, another one must renew the place in the queue before it expires. That one answers at once, and gets the next wait.
+    private Task<Outcome> AskAgainAsync(TimeSpan wait, CancellationToken ct)
+    {
+        var (first, delay) = (hedged.Endpoints[0], Margin < LongestDelay ? Margin : LongestDelay);
+        var shortWait = wait > TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : wait;
+        isInDoubt = true;
+        return hedged.RunAsync((at, each) => client.AcquireAsync(at, at == first ? wait : shortWait, each), wait + delay, delay, ct);
+    }
 
     // Returns null if a node has refused the request for good.
     private async Task<Answer?> SettleAsync(Func<Uri, CancellationToken, Task<Answer>> ask, CancellationToken ct)

@@ -27,6 +27,7 @@ internal sealed class LockWait(LockClaim claim, string name, Action<string> tell
         for (var isFirst = true; ; isFirst = false)
         {
             var left = TimeSpan.FromTicks(Math.Max(0, (limit - Elapsed).Ticks));
+            var asked = Elapsed;
             var outcome = await claim.AskAsync(!hasTold && ShortWait < left ? ShortWait : left, ct);
             ct.ThrowIfCancellationRequested();
             var isOver = Elapsed >= limit && Elapsed >= AnswerTimeout;
@@ -42,19 +43,23 @@ internal sealed class LockWait(LockClaim claim, string name, Action<string> tell
                     return Fail(ExitCode.NotAcquired, limit == TimeSpan.Zero ? "is not free." : "was not acquired in time.");
                 case Answer.Document<Problem> { Content: { Type: Problem.LockQueued, Holder: var holder } }:
                     TellOnce(Describe(holder));
-                    continue;
+                    break;
+                case Answer.Document<Problem> { Content: { Type: Problem.LockLost, Ticket: not null } }:
+                    await claim.ReleaseEndedAsync(ct);
+                    break;
                 case null when outcome is { Endpoint: not null, ExitCode: ExitCode.Refused }:
                     return Fail(ExitCode.Refused, $"was refused. {Reasons(outcome)}");
                 case null when outcome.ExitCode == ExitCode.Usage && (isFirst || outcome.Endpoint is not null):
                     throw new UsageException(outcome.Endpoint is null ? $"{nobodyThere} {Reasons(outcome)}" : Reasons(outcome));
                 case null when isOver:
-                    return Fail(ExitCode.NotServed, $"was not acquired, because no quorum answered. See 'paxos status'. {Reasons(outcome)}");
+                    return Fail(ExitCode.NotServed, $"was not acquired, because no quorum answered. {Reasons(outcome)}");
                 case null:
                     TellOnce($"The cluster does not answer: {Reasons(outcome)}");
                     break;
             }
-            // An admin may also have ended the claim before this process knew that it held the lock. It asks again until that expires.
-            await Task.Delay(LockClaim.RetryAfter, ct);
+            // A node that is stopping answers at once.
+            if (LockClaim.RetryAfter - (Elapsed - asked) is { Ticks: > 0 } rest)
+                await Task.Delay(rest, ct);
         }
     }
 

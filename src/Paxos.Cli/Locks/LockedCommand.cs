@@ -81,7 +81,8 @@ internal sealed class LockedCommand : IDisposable
     {
         var pause = margin / 20 < LongestPause ? margin / 20 : LongestPause;
         var exited = process.WaitForExitAsync();
-        var heldAt = Stopwatch.GetTimestamp();
+        // If the first check fails, this process has slept since the start, and the command gets no time to end by itself.
+        var heldAt = 0L;
         // The first process may end before the others. If the command is to end, the lock is held until all of them have ended.
         var (isEnding, isTerminated) = (false, false);
         var (wasRunning, isCutShort, hasPaused) = (true, false, false);
@@ -143,8 +144,14 @@ internal sealed class LockedCommand : IDisposable
         return isCutShort && first is { } cause ? UnixSignals.ExitCodeOf(cause) : process.ExitCode;
     }
 
-    /// <summary>On Windows, kills the command's orphans and this process. Call it before the lock is released.</summary>
-    public void EndAfterLoss() => job?.Kill(ExitCode.LockLost);
+    /// <summary>Kills the command's orphans, and on Windows this process. Call it before the lock is released.</summary>
+    /// <returns>False: an orphan may still run, so the lock must be left to expire.</returns>
+    public async Task<bool> EndAfterLossAsync()
+    {
+        job?.Kill(ExitCode.LockLost);
+        // On Linux, this process has adopted the orphans, and has waited for them.
+        return readsProc || (guard is not null && await guard.KillRestAsync());
+    }
 
     public void Dispose()
     {

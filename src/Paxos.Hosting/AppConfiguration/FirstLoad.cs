@@ -51,7 +51,7 @@ internal sealed partial class FirstLoad(IServiceCollection registrations) : IHea
     /// <param name="createServices">Runs once the options are valid, and again after a change if it has read invalid options.</param>
     public async Task WaitAsync(IServiceProvider services, ActorSystem system, Action createServices, CancellationToken ct)
     {
-        var (paxos, options) = (PaxosHostingExtensions.RealPaxos(services), services.GetRequiredService<OptionsCatalog>());
+        var (paxos, options) = (AppCalls.Of(services), services.GetRequiredService<OptionsCatalog>());
         var (time, log) = (Platform.Of(system).Time, feed.Problems.Log = services.GetRequiredService<ILogger<RegisterConfiguration>>());
         var lifetime = services.GetRequiredService<IHostApplicationLifetime>();
         LogMissing(log, LogLevel.Information, missing = feed.Missing!);

@@ -18,7 +18,7 @@ internal sealed class HolderRoute(Func<IPaxos> paxos, AuditLog audit)
     public const string Election = "election";
 
     public void Map(IEndpointRouteBuilder app) =>
-        Resource.Map(app, Path, Rule.SomeAdmin).Delete(EndAsync, RequestInputs.Query(Lock, Election, "token"));
+        Resource.Map(app, Path, Rule.CurrentUser).Delete(EndAsync, RequestInputs.Query(Lock, Election, "token"));
 
     private async Task<Problem?> EndAsync(HttpContext context)
     {

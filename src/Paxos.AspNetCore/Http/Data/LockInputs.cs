@@ -1,3 +1,4 @@
+using System.Globalization;
 using Paxos.Coordination;
 using Paxos.Protocol;
 
@@ -32,6 +33,9 @@ internal static class LockInputs
     public static TimeSpan Timeout(HttpContext context) => RequestTarget.Parameter(context, "timeout") switch
     {
         null => new LockOptions().Timeout,
+        // If milliseconds were meant, a dead holder would keep the lock for hours, and no admin could free it sooner.
+        var text when decimal.TryParse(text, CultureInfo.InvariantCulture, out var bare) && bare >= TimeSpan.MillisecondsPerSecond =>
+            throw new ArgumentException($"timeout: '{Excerpt.Of(text)}' needs a unit, such as ms or s."),
         var text when QueryValues.Seconds(text) is >= 1 and <= TimeSpan.SecondsPerDay and var seconds =>
             TimeSpan.FromMilliseconds((long)(seconds * TimeSpan.MillisecondsPerSecond)),
         var text => throw new ArgumentException($"timeout: '{Excerpt.Of(text)}' must be a duration between 1 second and 1 day."),

@@ -81,7 +81,10 @@ internal sealed class LockRoutes(Func<IPaxos> paxos, TimeProvider time, Cancella
         if (answer.Ticket == 0)
         {
             return claim.Owns(answer.Holder)
-                ? Lost("An admin has ended this claim, or the cluster was restored.")
+                ? Lost("An admin has ended this claim, or the cluster was restored.") with
+                {
+                    Ticket = new LockTicket(answer.Holder.Ticket, timeoutMs, label).ToString(),
+                }
                 : NotHeld(409, Problem.LockTaken, name, answer.Holder, "To join the queue, add wait=true.");
         }
         var ticket = new LockTicket(answer.Ticket, timeoutMs, label);
@@ -95,6 +98,7 @@ internal sealed class LockRoutes(Func<IPaxos> paxos, TimeProvider time, Cancella
     }
 
     // Returns the token, or 0. The caller is in the queue, so no failure may claim that the request had no effect.
+    // A user who has lost the permission learns that from the next request.
     private async Task<ulong> WaitAsync(
         HttpContext context, SecretClaim claim, ulong ticket, bool waits, CancellationToken share, CancellationToken patience)
     {
@@ -108,7 +112,7 @@ internal sealed class LockRoutes(Func<IPaxos> paxos, TimeProvider time, Cancella
                 return await claim.WaitAsync(ticket, any.Token);
             });
         }
-        catch (Exception e) when (e is OperationCanceledException or (PaxosException and not NotAppliedException { Reason: NotAppliedReason.Forbidden }))
+        catch (Exception e) when (e is OperationCanceledException or PaxosException or BadHttpRequestException)
         {
             return 0;
         }
@@ -119,7 +123,7 @@ internal sealed class LockRoutes(Func<IPaxos> paxos, TimeProvider time, Cancella
         var ticket = LockInputs.Ticket(context);
         return await ClaimOf(context, ticket.Label).RenewAsync(ticket.Number, context.RequestAborted) is > 0 and var token
             ? await AnswerAsync(context, ticket, token)
-            : Lost("This ticket and secret do not hold the lock. It has expired, was released, or an admin has ended it.");
+            : Lost("This ticket and secret do not hold the lock. It has expired, or was released or ended. A waiter repeats its POST.");
     }
 
     private async Task<Problem?> ReleaseAsync(HttpContext context)

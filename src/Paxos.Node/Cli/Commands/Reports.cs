@@ -5,7 +5,8 @@ namespace Paxos.Node.Cli;
 /// <param name="Snapshot">Null: there was none.</param>
 /// <param name="Ephemerals">The znodes that were left out, because they belong to sessions.</param>
 /// <param name="Warnings">What will not work as before.</param>
-internal sealed record ImportReport(string? Snapshot, int Logs, string LastZxid, int Znodes, int Sessions, int Ephemerals, IReadOnlyList<string> Warnings);
+internal sealed record ImportReport(
+    string? Snapshot, int Logs, string LastZxid, int Znodes, int Sessions, int Ephemerals, IReadOnlyList<string> Warnings);
 
 /// <param name="Formed">False: the node has never taken part in its cluster.</param>
 /// <param name="Configuration">The epoch of the newest configuration that the node knows, or null.</param>
@@ -39,7 +40,8 @@ internal sealed record DoctorRange(string Prefix, string? Below);
 /// <param name="Slot">The last slot that the node can apply with its own data.</param>
 /// <param name="Ballot">The ballot of that slot, or its term with Raft. Null: unknown.</param>
 /// <param name="LastWrite">The time of the last entry by the leader's clock. Null: the entry is only in a snapshot.</param>
-internal sealed record DoctorGroup(string Group, string Protocol, IReadOnlyList<ulong> Snapshots, ulong Slot, string? Ballot, DateTimeOffset? LastWrite);
+internal sealed record DoctorGroup(
+    string Group, string Protocol, IReadOnlyList<ulong> Snapshots, ulong Slot, string? Ballot, DateTimeOffset? LastWrite);
 
 internal sealed record DoctorProblem(string Problem, string WayOut);
 

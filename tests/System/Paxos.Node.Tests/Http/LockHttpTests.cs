@@ -120,6 +120,7 @@ public sealed class LockHttpTests(RealNode node) : IClassFixture<RealNode>, IAsy
     [InlineData("POST", "", "12345", "fewer than 16 characters")]
     [InlineData("POST", "timeout=0.5", Ann, "between 1 second and 1 day")]
     [InlineData("POST", "timeout=2d", Ann, "between 1 second and 1 day")]
+    [InlineData("POST", "timeout=15000", Ann, "needs a unit")]
     [InlineData("POST", "wait=soon", Ann, "wait: 'soon'")]
     [InlineData("POST", "ttl=5", Ann, "Nothing was applied")]
     [InlineData("PUT", "", Ann, "ticket is missing")]
@@ -152,6 +153,39 @@ public sealed class LockHttpTests(RealNode node) : IClassFixture<RealNode>, IAsy
         Assert.Equal(code, locked.ExitCode);
         Assert.Contains(ofLock, locked.Error);
         Assert.Contains(ofEnd, ended.Error);
+    }
+
+    [Fact]
+    public async Task The_CLI_releases_a_claim_that_was_ended_before_its_command_began_and_asks_again()
+    {
+        using var client = new NodeClient();
+        await using var claim = new LockClaim(client, [new Uri(server.Url)], name, Long.Timeout);
+        await claim.AskAsync(TimeSpan.Zero, default);
+        var ended = claim.Token;
+        await LeaseEnding.EndAsync(node.Paxos, LeaseNames.Of(LeaseNames.Lock, name), ended, default);
+
+        var code = await new LockWait(claim, name, _ => { }, "").AcquireAsync(wait: null, default).WaitAsync(Eventually.Bound);
+
+        Assert.Equal((ExitCode.Done, true), (code, claim.Token > ended));
+    }
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task At_the_quota_the_CLI_is_refused_and_does_not_wait()
+    {
+        await using var cluster = await PaxosCluster.StartAsync(nodes: 1, "paxos.leases = on, paxos.quota-bytes = 20000");
+        await using var other = await ServeAsync(cluster["a"]);
+        using var client = new NodeClient();
+        var (code, told) = (ExitCode.Done, "");
+
+        for (var number = 0; code == ExitCode.Done; number++)
+        {
+            await using var claim = new LockClaim(client, [new Uri(other.Url)], $"{number}", Long.Timeout);
+            code = await new LockWait(claim, name, line => told = line, "").AcquireAsync(wait: null, default).WaitAsync(Eventually.Bound);
+            claim.LeaveToExpire();
+        }
+
+        Assert.Equal((ExitCode.Refused, true), (code, told.Contains("quota", StringComparison.Ordinal)));
     }
 
     private static Task<HttpServer> ServeAsync(PaxosExtension paxos) =>

@@ -104,6 +104,25 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
     }
 
     [Fact]
+    public async Task A_waiter_whose_node_hangs_gets_the_lock_through_another_node()
+    {
+        var leader = await cluster.LeaderAsync();
+        var (hung, others) = (cluster.Ids.First(id => id != leader), cluster.Endpoint(leader));
+        await using var holder = new NodeProcess("lock", "hang", "--timeout", "1h", "--endpoints", others, "sh", "-c", "echo on; read x");
+        await holder.WaitForLineAsync("on");
+        var endpoints = $"{cluster.Endpoint(hung)},{others}";
+        await using var waiter = new NodeProcess("lock", "hang", "--timeout", "1h", "--endpoints", endpoints, "true");
+        await waiter.WaitForLineAsync("waiting for the lock");
+
+        await ShellAsync($"kill -STOP {cluster[hung].Id}");
+        await holder.WriteLineAsync("");
+        var failure = await Record.ExceptionAsync(waiter.SucceedAsync);
+        await ShellAsync($"kill -CONT {cluster[hung].Id}");
+
+        Assert.Null(failure);
+    }
+
+    [Fact]
     public async Task If_the_holder_loses_its_quorum_the_command_is_killed_before_its_time_is_over()
     {
         const int timeout = 20;

@@ -13,6 +13,9 @@ public sealed partial class TierTests
         "tests/External/ZooKeeper/import-data.sh",
     ];
 
+    // A test in C# starts each of these.
+    private static readonly string[] OfTests = ["tests/System/Paxos.Node.Tests/Processes/lock_holder.py"];
+
     [GeneratedRegex("""Trait\("Tier", "(?!ci"|nightly"|mutation")""")]
     private static partial Regex UnknownTier { get; }
 
@@ -22,7 +25,8 @@ public sealed partial class TierTests
     [Fact]
     public void Every_script_is_run_by_a_tier()
     {
-        var forgotten = Scripts.OfRepository().NotRunBy([".ci/run", ".ci/nightly", ".ci/mutation", Steps.File, .. Generators]).ToList();
+        string[] roots = [".ci/run", ".ci/nightly", ".ci/mutation", Steps.File, .. Generators, .. OfTests];
+        var forgotten = Scripts.OfRepository().NotRunBy(roots).ToList();
 
         Assert.True(forgotten.Count == 0, $"No step of {Steps.File} runs these scripts: {string.Join(", ", forgotten)}");
     }
