@@ -172,6 +172,8 @@ public sealed class BenchTests : TwoServers
     [Trait("Tier", "ci")]
     public async Task A_watch_that_can_t_be_opened_again_without_a_gap_says_what_it_missed()
     {
+        // The run waits for the missing events for as long as a node without a leader keeps a watch.
+        Decisions.HasLeader = true;
         var running = RunAsync(Servers[0], "--rate", "100", "--total", "200", "--keys", "1", "--watches", "1");
         await Eventually.HoldsAsync(() => Task.FromResult(First.Writes.Count > 210), () => $"{First.Writes.Count} writes");
         First.CompactedThrough = ulong.MaxValue;
@@ -179,7 +181,7 @@ public sealed class BenchTests : TwoServers
         var run = await running;
 
         Assert.Equal(0, run.ExitCode);
-        Assert.Matches(@"MISSED [1-9]\d* of 200 \(1 breaks, 1 resets\)", run.Output);
+        Assert.Matches(@"MISSED [1-9]\d* of 200 \(1 breaks, 1 resets\)", run.Output.Split("(ms)")[^1]);
     }
 
     [Theory]

@@ -65,7 +65,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Duration, "log.", "queue-within retry-base retry-max session-timeout idempotency-keep watch-progress"),
         (Duration, "zookeeper.", "tick min-session-timeout max-session-timeout clean-every first-request-within group-commit.max-delay"),
         (Size, "", "memory-bytes quota-bytes client.max-in-flight-bytes decisions.max-in-flight-bytes decisions.max-loaded-bytes"),
-        (Size, "", "decisions.disk-reserve-bytes scrub.bytes-per-second"),
+        (Size, "", "configuration-bytes decisions.disk-reserve-bytes scrub.bytes-per-second"),
         (Size, "limits.nodes.", "max-queued-bytes max-reply-bytes max-unchecked-bytes"),
         (Size, "limits.http.", "max-header-bytes max-body-bytes max-buffered-bytes connection-buffer-bytes min-bytes-per-second"),
         (Size, "log.", "batch-bytes queue-bytes page-bytes snapshot-every-bytes retain-bytes catch-up-bytes snapshot-chunk-bytes max-in-flight-bytes"),
@@ -240,6 +240,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
                 "journal" => OwnTable.IsOn(new PluginSection("paxos.journal", config.GetConfig("paxos.journal"))),
                 "sqlite-journal" => new SqliteJournalSettings(config.GetConfig("paxos.sqlite-journal"), "paxos.sqlite-journal"),
                 "segment-journal" => new SegmentJournalSettings(config.GetConfig("paxos.segment-journal"), "paxos.segment-journal"),
+                "configuration-bytes" => new SettingReader(config.GetConfig("paxos"), "paxos").AtLeastOne("configuration-bytes"),
                 "tls" => ReadTls(config),
                 _ => new object[] { new PaxosSettings(config.GetConfig("paxos")), new PortLimits(config) },
             });

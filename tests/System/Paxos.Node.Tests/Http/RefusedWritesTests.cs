@@ -29,6 +29,10 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
         ["POST /v1/sessions"] = ("?timeout=1h", null),
         ["PUT /v1/sessions/{id}"] = ("SESSION", null),
         ["DELETE /v1/sessions/{id}"] = ("SESSION", null),
+        ["POST /v1/locks/{name}"] = ("free?timeout=1h", null),
+        ["PUT /v1/locks/{name}"] = ("SESSION?ticket=TICKET", null),
+        ["DELETE /v1/locks/{name}"] = ("SESSION?ticket=TICKET", null),
+        ["DELETE /v1/holders"] = ("?lock=SESSION&token=TOKEN", null),
         ["POST /v1/init"] = ("", null),
         ["POST /v1/members"] = ("", """{"action":"add","id":"d"}"""),
         ["POST /v1/leader"] = ("", """{"id":"a"}"""),
@@ -86,6 +90,8 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
         await real.Paxos.Registers.PutAsync("kept", "old"u8.ToArray(), new() { Session = session.Id });
         var (method, path) = (operation.Split(' ')[0], operation.Split(' ', '{')[1]);
         var (suffix, body) = Valid[operation];
+        var held = JsonNode.Parse((await SendAsync(new Request("POST", $"{LockRoutes.Prefix}{session.Id}?timeout=1h", null, []))).Body)!;
+        suffix = new StringBuilder(suffix).Replace("TOKEN", $"{held["token"]}").Replace("TICKET", $"{held["ticket"]}").ToString();
         var valid = new Request(method, path + suffix.Replace("SESSION", $"{session.Id}", StringComparison.Ordinal), body, []);
         var before = await StateAsync();
 
@@ -134,7 +140,7 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
     private async Task<string> StateAsync()
     {
         var state = new StringBuilder(string.Join(' ', members.Asked));
-        foreach (var path in (string[])["registers", "sessions", "users", "decisions/undecided", "decisions?prefix=old/"])
+        foreach (var path in (string[])["registers", "sessions", "locks", "users", "decisions/undecided", "decisions?prefix=old/"])
             state.Append((await SendAsync(new Request("GET", $"/v1/{path}", null, []))).Body);
         return state.ToString();
     }
@@ -146,6 +152,8 @@ public sealed class RefusedWritesTests(RealNode real) : IClassFixture<RealNode>,
         if (given.Encoding is not null)
             request.Content!.Headers.Add("Content-Encoding", given.Encoding);
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        if (given.Target.StartsWith(LockRoutes.Prefix, StringComparison.Ordinal))
+            request.Headers.Add(LockInputs.SecretHeader, token);
         request.Headers.TransferEncodingChunked = given.IsChunked;
         foreach (var header in given.Headers)
             Assert.True(request.Headers.TryAddWithoutValidation(header, $"{Guid.NewGuid()}"));

@@ -16,6 +16,8 @@ namespace Paxos.Node.Tests.Http;
 public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
 {
     private const string Hash = "abababababababababababababababababababababababababababababababab";
+    private const string Secret = "Paxos-Lock-Secret: abababababababab";
+    private const string Ticket = "7.15000.aHR0cA";
 
     private static readonly JsonNode Document = JsonNode.Parse(File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "openapi.json")))!;
 
@@ -81,6 +83,19 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
         new("DELETE /v1/decisions", "below", "DELETE /v1/decisions?dry-run&prefix=old/&@", "below=old/5", "BELOW=old/5", "belw=old/5"),
         new("DELETE /v1/decisions", "force", "DELETE /v1/decisions?dry-run&prefix=old/&@", "force=true", "Force", "forse=true"),
         new("DELETE /v1/decisions", "dry-run", "DELETE /v1/decisions?force&prefix=old/&@", "dry-run=true", "dryRun", "dry-rum=true"),
+        new("POST /v1/locks/{name}", "timeout", $"POST /v1/locks/t?@ {Secret}", "timeout=3600s", "Time-Out=1h", "timout=300"),
+        new("POST /v1/locks/{name}", "wait", $"POST /v1/locks/w?timeout=1h&@ {Secret}", "wait=true", "Wait", "wiat=true"),
+        new("POST /v1/locks/{name}", "holder", $"POST /v1/locks/h?timeout=1h&@ {Secret}", "holder=web", "Holder=web", "holdr=web"),
+        SecretForm("POST", "timeout=1h"),
+        .. ((string[])["PUT", "DELETE"]).SelectMany(method => (Form[])
+        [
+            SecretForm(method, $"ticket={Ticket}"),
+            new($"{method} /v1/locks/{{name}}", "ticket", $"{method} /v1/locks/absent?@ {Secret}",
+                $"ticket={Ticket}", $"Ticket=%22{Ticket}%22", $"tiket={Ticket}"),
+        ]),
+        new("DELETE /v1/holders", "lock", "DELETE /v1/holders?token=1&@", "lock=absent", "Lock=absent", "lok=absent"),
+        new("DELETE /v1/holders", "election", "DELETE /v1/holders?token=1&@", "election=absent", "ELECTION=absent", "electon=absent"),
+        new("DELETE /v1/holders", "token", "DELETE /v1/holders?lock=absent&@", "token=1", "Token=+1", "tokn=1"),
         new("GET /v1/sessions", "after", "GET /v1/sessions?@", "after=9007199254740992", "After=9007199254740992", "aftr=1"),
         new("GET /v1/sessions", "limit", "GET /v1/sessions?after=9007199254740992&@", "limit=1", "LIMIT=1", "limt=1"),
         new("POST /v1/sessions", "timeout", "POST /v1/sessions?@", "timeout=300", "Time-Out=5m", "timout=300"),
@@ -227,6 +242,10 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
         new(operation, "Paxos-Repeated-Within", request, "Paxos-Repeated-Within: 5", "paxos-repeated-within: 5", "Paxos-Repeated-Witin: 5"),
         new(operation, "Paxos-Clock", request, "Paxos-Clock: other.1", "PAXOS-CLOCK: other.1", "Paxos-Clocks: other.1"),
     ];
+
+    private static Form SecretForm(string method, string query) => new(
+        $"{method} /v1/locks/{{name}}", LockInputs.SecretHeader, $"{method} /v1/locks/s?{query} @",
+        Secret, Secret.ToLowerInvariant(), "Paxos-Lock-Secrt: a");
 
     private static Form[] KeyForms(string operation, string request) =>
     [

@@ -167,8 +167,10 @@ internal sealed class StandInRegisters : IRegisterStore
         }
     }
 
+    // A stream that ends without an exception would be resumed at once, and no client would notice.
     public void EndWatches(Exception? with = null)
     {
+        with ??= new NotAppliedException(NotAppliedReason.NoQuorum, "The watch has ended.");
         lock (gate)
             watchers.ForEach(watcher => watcher.Writer.TryComplete(with));
     }
