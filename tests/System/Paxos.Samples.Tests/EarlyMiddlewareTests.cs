@@ -81,18 +81,7 @@ public sealed class EarlyMiddlewareTests : IAsyncLifetime
     [Fact]
     public async Task Invalid_options_in_a_constructor_wait_for_the_correction()
     {
-        await ListenAsync(() => app.Use(next =>
-        {
-            try
-            {
-                return CopyPrice(next);
-            }
-            catch (Exception) when (Server.Release.Task.IsCompleted)
-            {
-                invalid.TrySetResult();
-                throw;
-            }
-        }));
+        await ListenAsync(() => app.Use(CopyPrice));
         await SetPriceAsync("0");
         Server.Release.SetResult();
         await invalid.Task.WaitAsync(Patience);
@@ -226,7 +215,7 @@ public sealed class EarlyMiddlewareTests : IAsyncLifetime
         services.AddPaxos().AddAkka("app", akka => akka.WithPaxos(new PaxosOptions { SingleNode = true, TemporaryData = true }));
         var options = services.AddSingleton<Till>().AddOptions<Shop>().BindConfiguration("Shop").Validate(shop =>
         {
-            if (validatesOnStart && shop.Price == 0)
+            if (shop.Price == 0)
                 invalid.TrySetResult();
             return shop.Price > 0;
         });
