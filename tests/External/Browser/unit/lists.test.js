@@ -5,7 +5,7 @@ import { isResultOf, remainingMs } from '../../../../src/Paxos.Node/WebUi/store.
 import { ttlOf } from '../../../../src/Paxos.Node/WebUi/values.js';
 
 test('A list offers the prefixes that the user may read in it', () => {
-  const user = (/** @type {string[]} */ ...prefixes) => ({ name: 'shop', prefixes, rights: [], isAdmin: false });
+  const user = (/** @type {string[]} */ ...prefixes) => ({ name: 'shop', prefixes, rights: [], admin: [], isAdmin: false });
   /** @type {[Parameters<typeof readablePrefixes>[0], string | null, string[]][]} */
   const cases = [
     [undefined, 'lock/', ['']],

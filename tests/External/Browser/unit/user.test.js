@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { authorizationOf } from '../../../../src/Paxos.Node/WebUi/token.js';
-import { userOf } from '../../../../src/Paxos.Node/WebUi/user.js';
+import { mayAdminister, userOf } from '../../../../src/Paxos.Node/WebUi/user.js';
 
 test('A token that no header can carry is sent as an empty one', () => {
   assert.equal(authorizationOf('shop.a-B_9'), 'Bearer shop.a-B_9');
@@ -23,6 +23,14 @@ test('Permissions become the prefixes that a user may list', () => {
     assert.deepEqual([user?.name, user?.prefixes, user?.isAdmin], ['ann', prefixes, isAdmin]);
   }
   assert.equal(userOf({}), undefined);
+});
+
+test('A user administers the names that a permission covers', () => {
+  /** @type {[permission: string, covers: boolean][]} */
+  const table = [['', true], ['lock', true], ['lock/job', true], ['lock/j*', true], ['lock/j', false], ['lock/job/', false]];
+  for (const [permission, covers] of table)
+    assert.equal(mayAdminister(userOf({ user: { name: 'ann', read: [], write: [''], admin: [permission] } }), 'lock/job'), covers);
+  assert.ok(mayAdminister(undefined, 'lock/job'));
 });
 
 test('A prefix is named with the strongest right that covers it', () => {
