@@ -12,7 +12,9 @@ internal static class NativeCli
 
     /// <summary>Returns the words that start the program for these arguments.</summary>
     public static string[] For(IEnumerable<string> args, string managed) =>
-        Path is not null && Commands.Contains(args.FirstOrDefault() ?? "") ? [Path] : ["dotnet", "exec", managed];
+        Path is not null && Commands.Contains(args.FirstOrDefault(word => word != "help") ?? "")
+            ? [Path]
+            : ["dotnet", "exec", managed];
 
     /// <summary>A process can get other variables and another input, but no stand-in for its output, its terminal or its clock.</summary>
     public static bool CanRun(string[] args, Surroundings process, Surroundings plain) =>
