@@ -29,11 +29,14 @@ internal static class RequestTarget
     /// <summary>Returns the path after the prefix of the request's <see cref="Resource"/>, still encoded.</summary>
     public static string Rest(HttpContext context) => context.Request.Path.Value![Resource.Of(context)!.Path.Length..];
 
+    /// <summary>Decodes the name at the end of the path, and does not check it.</summary>
+    public static string DecodedRest(HttpContext context) => Decode(Rest(context))
+        ?? throw new ArgumentException("The name is not percent-encoded UTF-8: write a byte as % and two hexadecimal digits.");
+
     /// <summary>Decodes and checks the name or the key at the end of the path.</summary>
     public static string Name(HttpContext context)
     {
-        if (Decode(Rest(context)) is not { } name)
-            throw new ArgumentException("The name is not percent-encoded UTF-8: write a byte as % and two hexadecimal digits.");
+        var name = DecodedRest(context);
         var wrong = Resource.Of(context)!.Path == Registers ? RegisterKey.Problem(name) : InstanceName.Problem(name);
         return wrong is null ? name : throw new ArgumentException(name.Length == 0 ? $"{wrong} The path ends with a slash." : wrong);
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Paxos.Coordination;
 using Paxos.Protocol.Leases;
 
 namespace Paxos.Cli.Locks;
@@ -9,10 +10,7 @@ internal sealed class LockClaim : IAsyncDisposable
     /// <summary>The pause after a request that no node has settled.</summary>
     public static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
-    // A holder renews five times in a timeout, and gives up one fifth before the lock can go to the next one.
-    private const int Fifths = 5;
-
-    // If the waiter's node hangs, a granted lock is idle for these two times.
+    // If the waiter's node hangs, the waiter learns of a grant only after the sum of these two times.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(1);
 
@@ -36,7 +34,7 @@ internal sealed class LockClaim : IAsyncDisposable
 
     public LockClaim(NodeClient node, IReadOnlyList<Uri> endpoints, string name, TimeSpan timeout)
     {
-        (this.node, this.timeout, Margin) = (node, timeout, timeout / Fifths);
+        (this.node, this.timeout, Margin) = (node, timeout, new LockOptions { Timeout = timeout }.Times.Interval);
         (hedged, client, hold) = (new HedgedRequest(node, endpoints, Margin), new LockClient(node, name, timeout), NewHold());
     }
 
@@ -149,7 +147,7 @@ internal sealed class LockClaim : IAsyncDisposable
         var next = Task.Delay(TimeSpan.FromMilliseconds(dueMs - Math.Min(dueMs, NowMs)), ct);
         while (true)
         {
-            // The first exception of a process takes longer than the release.
+            // The cancellation throws no exception, because the first one in a process would take longer than the release.
             await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ct.IsCancellationRequested || !IsHeld)
                 return;

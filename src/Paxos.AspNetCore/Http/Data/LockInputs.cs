@@ -14,12 +14,9 @@ internal static class LockInputs
     private const int MinSecretLength = 16;
     private const string HowToMakeSecret = "Make a new one for each acquisition, for example with 'openssl rand -hex 16'.";
 
-    public static string Name(HttpContext context) => RequestTarget.Decode(RequestTarget.Rest(context)) switch
-    {
-        null => throw new ArgumentException("The name is not percent-encoded UTF-8: write a byte as % and two hexadecimal digits."),
-        "" => throw new ArgumentException("The name of the lock is missing. The path ends with a slash."),
-        var name => name,
-    };
+    public static string Name(HttpContext context) => RequestTarget.DecodedRest(context) is { Length: > 0 } name
+        ? name
+        : throw new ArgumentException("The name of the lock is missing. The path ends with a slash.");
 
     // The messages must not contain the secret.
     public static string Secret(HttpContext context) => context.Request.Headers[SecretHeader] switch

@@ -8,7 +8,7 @@ using Paxos.Protocol.Leases;
 namespace Paxos.AspNetCore.Http;
 
 /// <param name="Token">The fencing token.</param>
-/// <param name="Ticket">For the renewals and the release.</param>
+/// <param name="Ticket">The caller sends it with each renewal, and with the release.</param>
 /// <param name="ValidFor">The seconds for which the caller may act, counted from when it sent the request.</param>
 internal sealed record LockDocument(ulong Token, string Ticket, double ValidFor);
 
@@ -21,7 +21,7 @@ internal sealed class LockRoutes(Func<IPaxos> paxos, TimeProvider time, Cancella
 {
     public const string Prefix = "/v1/locks/";
 
-    // The part of the timeout after which a request that waits is answered. The rest of a third is for the way back.
+    // A request waits for this part of the timeout. It is less than a third, so that the answer arrives within a third.
     private const double WaitShare = 0.3;
 
     private static readonly RequestInputs OfTicket = new(["ticket"], [LockInputs.SecretHeader]);

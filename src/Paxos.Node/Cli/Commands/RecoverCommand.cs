@@ -31,8 +31,8 @@ internal static class RecoverCommand
         {
             var console = Terminal.Of(parsed);
             var (from, to) = (parsed.GetRequiredValue(directory), parsed.GetRequiredValue(data));
-            if (parsed.GetValue(id) is { } given && !NodeId.IsValid(given))
-                throw new UsageException($"--id: '{given}' is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
+            if (parsed.GetValue(id) is { } given)
+                NodeIds.Check(given, "--id");
             if (!Directory.Exists(from))
                 throw new UsageException($"there is no directory {from}.");
             var node = parsed.GetValue(id) is { } chosen ? new NodeId(chosen) : (NodeId?)null;

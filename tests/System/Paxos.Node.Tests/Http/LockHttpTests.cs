@@ -139,7 +139,7 @@ public sealed class LockHttpTests(RealNode node) : IClassFixture<RealNode>, IAsy
 
     [Theory]
     [Trait("Tier", "ci")]
-    [InlineData("paxos.leases = off", 2, "Remove the setting paxos.leases = off", "because paxos.leases is off")]
+    [InlineData("paxos.leases = off", 2, "this cluster has no locks. Remove the setting paxos.leases = off", "because paxos.leases is off")]
     [InlineData("paxos.leases = on, paxos.log.newest-rules = 13", 0, "", "needs log rules 14")]
     public async Task Locks_need_the_leases_and_only_their_ending_needs_new_rules(string settings, int code, string ofLock, string ofEnd)
     {

@@ -127,6 +127,7 @@ public sealed class LockContestTests(ProcessCluster cluster, ITestOutputHelper o
                 if (!held.IsHeld)
                     break;
                 inNet.Enqueue(new Moment(holder, held.Token, now));
+                // The pause is the work under the lock. No assertion depends on its length.
                 await Task.Delay(TimeSpan.FromMilliseconds(20), ct);
             }
         }

@@ -19,6 +19,7 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         time.sleep(1)'
         """;
 
+    private static readonly string ProgramName = NativeCli.Path is null ? "paxos" : "paxosctl";
     private static readonly string Program = string.Join(' ', NativeCli.For(["lock"], NodeProcess.Built).Select(word => $"'{word}'"));
 
     [Fact]
@@ -283,7 +284,7 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
     [InlineData(">/dev/full", "No space left on device")]
     [InlineData(">&-", "the standard output is closed")]
     public async Task A_watch_ends_with_the_cause_if_it_cannot_print(string redirection, string cause) =>
-        Assert.Matches($@"^paxos(ctl)? watch: {cause}.*\n2\n$", await ShellAsync($"paxos watch lamp 2>&1 {redirection}; echo $?"));
+        Assert.Matches($@"^{ProgramName} watch: {cause}.*\n2\n$", await ShellAsync($"paxos watch lamp 2>&1 {redirection}; echo $?"));
 
     // Runs bash with the signals that a terminal would give it. The function paxos calls this cluster.
     private async Task<string> ShellAsync(string script)
