@@ -116,6 +116,8 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         await waiter.WaitForLineAsync("waiting for the lock");
 
         await ShellAsync($"kill -STOP {cluster[hung].Id}");
+        // That node may lead the group of the locks. This cluster takes longer to replace it than a holder tries to release its lock.
+        await ProcessCluster.RunAsync(others, "list", "locks");
         await holder.WriteLineAsync("");
         var failure = await Record.ExceptionAsync(waiter.SucceedAsync);
         await ShellAsync($"kill -CONT {cluster[hung].Id}");
