@@ -1,0 +1,16 @@
+/// <summary>The calls that both systems have, each made as that system's .NET client makes it.</summary>
+internal interface IFeatures
+{
+    Task WriteAsync(string key, string value);
+
+    Task WriteOverHttpAsync(HttpClient http, string key, string value);
+
+    /// <summary>Reads all keys with the prefix and their values, and returns their number.</summary>
+    Task<int> ListAsync(string prefix);
+
+    /// <summary>Calls the action with the value of each later write, until the token is canceled.</summary>
+    Task WatchAsync(string key, Action<string> onValue, CancellationToken ct);
+
+    /// <summary>Returns a function that acquires the lock and releases it.</summary>
+    Task<Func<Task>> LockerAsync(string name);
+}
