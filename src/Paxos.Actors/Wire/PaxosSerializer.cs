@@ -67,9 +67,21 @@ internal sealed class PaxosSerializer(ExtendedActorSystem system) : SerializerWi
         Decision.Retire m => DecisionFormat.ToProto(m).ToByteArray(),
         Decision.Retirement m => DecisionFormat.ToProto(m).ToByteArray(),
         Calls m => m.Content.ToByteArray(),
+        Replies m when m.Content.Items.Any(IsLarge) => Attachments.Serialize(system, m.Content, WithAttachments),
         Replies m => m.Content.ToByteArray(),
         _ => throw Unknown(obj),
     };
+
+    private static bool IsLarge(Proto.Reply reply) => reply.Result.Length >= Attachments.MinBytes;
+
+    // Changes a copy, because Akka.Remote serializes a message again if the connection was full.
+    private static Proto.Replies WithAttachments(Proto.Replies replies)
+    {
+        var copy = replies.Clone();
+        foreach (var reply in copy.Items.Where(IsLarge))
+            reply.Result = Attachments.Wrap(reply.Result.Memory);
+        return copy;
+    }
 
     public override object FromBinary(byte[] bytes, string manifest)
     {

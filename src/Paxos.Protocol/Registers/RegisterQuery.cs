@@ -88,7 +88,11 @@ internal sealed record RegisterAnswer(ulong Revision, EquatableArray<RegisterRow
 {
     public Value Encode()
     {
-        var writer = new CanonicalWriter();
+        // A page is large, and a buffer that grows would copy it several times. The size is too small only for keys beyond ASCII.
+        var bytes = (4 * CanonicalWriter.MaxNumberBytes) + (Next?.Length ?? 0);
+        foreach (var row in Rows.AsSpan())
+            bytes += (2 * CanonicalWriter.MaxNumberBytes) + row.Key.Length + row.Value.Bytes.Length;
+        var writer = new CanonicalWriter(bytes);
         writer.Number(Revision);
         writer.Flag(Next is not null);
         writer.Text(Next ?? "");
@@ -99,7 +103,7 @@ internal sealed record RegisterAnswer(ulong Revision, EquatableArray<RegisterRow
             writer.Number(row.Version);
             writer.Bytes(row.Value.Bytes.Span);
         }
-        return new Value(writer.Written.ToArray());
+        return writer.Taken;
     }
 
     /// <exception cref="FormatException">The bytes are not a valid answer.</exception>

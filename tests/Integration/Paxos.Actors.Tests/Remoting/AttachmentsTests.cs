@@ -1,12 +1,15 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
+using Paxos.Actors.ClientWire;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Remoting.Wire;
+using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Tests.Remoting;
 
@@ -31,6 +34,23 @@ public sealed class AttachmentsTests : IDisposable
         Assert.NotNull(parts);
         Assert.Equal(plain.ToByteArray(), parts.SelectMany(part => part.ToArray()).ToArray());
         Assert.Null(Attachments.Insert(frame));
+    }
+
+    [Fact]
+    public void Large_replies_have_the_same_bytes_each_time_that_they_are_serialized()
+    {
+        int[] sizes = [10, Attachments.MinBytes, 0, 300_000];
+        var items = sizes.Select(size => new Proto.Reply { Result = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(size)) });
+        var replies = new Replies(new Proto.Replies { Items = { items } });
+        var plain = Frame(replies).ToByteArray();
+
+        Attachments.Support(system);
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            var frame = Frame(replies);
+            Assert.True(frame.Length < 1000);
+            Assert.Equal(plain, Attachments.Insert(frame)!.SelectMany(part => part.ToArray()).ToArray());
+        }
     }
 
     [Fact]
@@ -68,7 +88,7 @@ public sealed class AttachmentsTests : IDisposable
     }
 
     // Akka.Remote puts the serialized message into several messages of its own.
-    private ByteString Frame(NodeEnvelope envelope)
+    private ByteString Frame(object envelope)
     {
         var extended = (ExtendedActorSystem)system;
         var message = Serialization.WithTransport(extended, () => new PaxosSerializer(extended).ToBinary(envelope));
