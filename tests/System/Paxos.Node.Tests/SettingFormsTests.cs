@@ -126,7 +126,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (OfAkka, "sqlite-journal.", "class replay-filter.mode plugin-dispatcher circuit-breaker.max-failures circuit-breaker.call-timeout circuit-breaker.reset-timeout"),
         (OfAkka, "segment-journal.", "class replay-filter.mode plugin-dispatcher circuit-breaker.max-failures circuit-breaker.call-timeout circuit-breaker.reset-timeout"),
         (OfAkka, "journal-writer-dispatcher.", "executor last throughput"),
-        (OfAkka, "journal-dispatcher.", "type throughput dedicated-thread-pool.thread-count dedicated-thread-pool.threadtype"));
+        (OfAkka, "journal-dispatcher.", "type executor throughput dedicated-thread-pool.thread-count dedicated-thread-pool.threadtype"));
 
     public static TheoryData<string> Settings => [.. Rows.Where(row => row.Value != OfAkka).Select(row => row.Key)];
 
