@@ -1,5 +1,8 @@
 using Paxos.Node.Cli;
+using Paxos.Node.Hosting;
 
-if (args is [NodeCommand.Name, ..])
+var isNode = args is [NodeCommand.Name, ..];
+if (isNode)
     ThreadSettings.Apply();
+await using var idleMemory = isNode ? IdleMemory.Start() : null;
 return await CommandLine.RunAsync(args, Surroundings.OfProcess());

@@ -40,7 +40,6 @@ end() { # [EXIT-CODE]
 }
 trap end EXIT
 
-export DOTNET_GCgen0size=${DOTNET_GCgen0size:-0x4000000} # as in docs/operations/deploy
 if [[ -n ${PAXOS:-} ]]; then
   read -ra paxos <<<"$PAXOS"
 else

@@ -9,7 +9,6 @@ rounds=$(number "${1:-$(sized 7 1)}" ROUNDS)
 writes=$(number "${2:-$(operations 20000)}" WRITES)
 require python3 python3
 note() { echo "$1" >&2; }
-export DOTNET_GCgen0size=0x4000000 # as in docs/operations/deploy
 
 launch_ours() { local id; for id in "${ids[@]}"; do start "$id"; done; }
 wait_ours() { local id; for id in "${ids[@]}"; do until_ready "$id"; done; }

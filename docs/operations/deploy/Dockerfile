@@ -13,7 +13,6 @@ RUN install -d -o $APP_UID -m 700 /data
 USER $APP_UID
 VOLUME /data
 EXPOSE 4053 8080
-# DOTNET_GCgen0size: the garbage collector runs after each 64 MiB of new objects. docs/reference/performance.md says why.
-ENV PAXOS__DATA_DIR=/data PAXOS__LOG_FORMAT=json DOTNET_GCgen0size=0x4000000
+ENV PAXOS__DATA_DIR=/data PAXOS__LOG_FORMAT=json
 ENTRYPOINT ["/app/paxos", "node"]
 CMD ["--bind", "0.0.0.0:4053", "--http", "0.0.0.0:8080"]

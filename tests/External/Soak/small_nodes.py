@@ -14,7 +14,6 @@ TIMEOUT = 30
 # Only the first segment of a key chooses its group, so that transactions and watches can span keys.
 SETTINGS = {
     'DOTNET_GCHeapHardLimit': hex(HEAP_BYTES),
-    'DOTNET_GCgen0size': '0x4000000',
     'PAXOS__REGISTERS__GROUPS': str(GROUPS),
     'PAXOS__REGISTERS__GROUP_SEGMENTS': '1',
 }

@@ -45,8 +45,6 @@ internal sealed class ChildNode : IDisposable
         foreach (var name in plan.HiddenVariables)
             start.Environment.Remove(name);
         start.Environment[ParentWatch.Variable] = "1";
-        // As in docs/operations/deploy. .NET reads this setting of the garbage collector only from the environment.
-        start.Environment.TryAdd("DOTNET_GCgen0size", "0x4000000");
         return new ChildNode(node, Process.Start(start)!, output);
     }
 
