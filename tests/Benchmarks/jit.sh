@@ -4,9 +4,8 @@
 # usage: [OTHER=COMMAND] [OTHER_APP=DIRECTORY] [QUICK=1] jit.sh [ROUNDS=3] [VARIANT...]
 #   VARIANT: a program, and then environment variables that override its settings, such as node,DOTNET_TieredPGO=1. The programs are
 #     node             `paxos node`. Its first writes arrive over HTTP
-#     app              the README's app, with the manual's lines in its project file (see app/app.sh)
-#     app-defaults     the same without these lines
-#     app-precompiled  the same with ReadyToRun instead
+#     app              the README's app (see app/app.sh)
+#     app-precompiled  the same with ReadyToRun
 #     node-other       the build of paxos that OTHER names
 #     app-other        the app in OTHER_APP, which app/app.sh of another commit has built
 # shellcheck disable=SC2317 # cluster.sh calls run_at.
@@ -17,7 +16,7 @@ rounds=$(number "${1:-$(sized 3 1)}" ROUNDS)
 variants=("${@:2}")
 ((${#variants[@]} > 0)) || ! is_quick || variants=(app node)
 ((${#variants[@]} > 0)) || variants=(
-  app-defaults "app-defaults,DOTNET_TieredPGO=0" "app-defaults,DOTNET_TieredCompilation=0" app-precompiled app
+  app "app,DOTNET_TieredPGO=0" "app,DOTNET_TieredPGO=0,DOTNET_TC_QuickJit=0" app-precompiled
   "node,DOTNET_TieredPGO=1,DOTNET_TC_QuickJit=1" "node,DOTNET_TC_QuickJit=1" "node,DOTNET_TieredCompilation=0" node
 )
 ready_to_run='<PropertyGroup><PublishReadyToRun>true</PublishReadyToRun></PropertyGroup>
@@ -36,7 +35,6 @@ choose() { # VARIANT
     node) ;;
     node-other) read -ra paxos <<<"${OTHER:?node-other needs OTHER}" ;;
     app) have_app ;;
-    app-defaults) app_folder+=-defaults && RECIPE='' have_app ;;
     app-precompiled) app_folder+=-precompiled && RECIPE=$ready_to_run have_app ;;
     app-other) app_folder=${OTHER_APP:?app-other needs OTHER_APP} ;;
     *) fail "there is no program '$program'." ;;

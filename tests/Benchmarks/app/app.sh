@@ -1,16 +1,13 @@
 # shellcheck shell=bash disable=SC2154,SC2034,SC2004 # cluster.sh defines the variables, and reads the associative array pids.
-# Builds the README's app as docs/guide/hosting.md recommends, and runs three copies of it. compare sources this file.
+# Builds the README's app, and runs three copies of it. compare sources this file.
 # Environment:
 #   APP    a directory for the build. If it has one, that build is used
-#   RECIPE lines for the project file, instead of those of the manual
+#   RECIPE further lines for the project file
 #   TUNED  the variables of the system app-tuned, such as DOTNET_gcServer=0
 app_folder=${APP:-$work/app-build}
 
-# shellcheck disable=SC2016 # The backticks are Markdown.
-recipe_of_manual() { sed -n '/^```xml$/,/^```$/{/^```$/q;/```/!p}' "$root/docs/guide/hosting.md"; }
-
-add_recipe() { # PROJECT-FILE: adds the settings for the JIT compiler
-  { sed '/^<\/Project>/d' "$1"; echo "${RECIPE-$(recipe_of_manual)}"; echo '</Project>'; } >"$1.new"
+add_recipe() { # PROJECT-FILE: adds RECIPE
+  { sed '/^<\/Project>/d' "$1"; echo "${RECIPE:-}"; echo '</Project>'; } >"$1.new"
   mv "$1.new" "$1"
 }
 
@@ -41,7 +38,7 @@ start_app_with() { # JOURNAL [VARIABLE=VALUE...]
   cp "$app_folder/appsettings.json" "$folder"
   for id in "${ids[@]}"; do members+=("--${id##*-}" "$(remoting "$id")"); done
   for id in "${ids[@]}"; do
-    env -C "$folder" -u DOTNET_GCgen0size "${@:2}" dotnet "$app_folder/bin/out/app.dll" --node "${id##*-}" "${members[@]}" \
+    env -C "$folder" "${@:2}" dotnet "$app_folder/bin/out/app.dll" --node "${id##*-}" "${members[@]}" \
       --journal "$1" --urls "$(http "$id")" >"$work/$id.log" 2>&1 &
     pids[$id]=$!
   done

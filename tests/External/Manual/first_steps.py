@@ -99,11 +99,6 @@ def tls(page: Page, account: Account, terminal: Terminal) -> None:
     terminal.check(sum('akka.ssl.tcp://' in job.printed for job in terminal.servers) == 4, 'all four copies use TLS')
 
 
-def add_to_project(project: Path, blocks: list[str]) -> None:
-    text = project.read_text(encoding='utf-8')
-    project.write_text(text.replace('</Project>', ''.join(blocks) + '</Project>'), encoding='utf-8')
-
-
 def web_app(page: Page, folder: Path, languages: dict[str, str], terminal: Terminal) -> None:
     """Runs the commands of a page. Before the first start, each file gets the page's first block in its language."""
     terminal.open(folder.parent)
@@ -116,7 +111,6 @@ def web_app(page: Page, folder: Path, languages: dict[str, str], terminal: Termi
         if urls[0] in command.line:
             for name, language in languages.items():
                 (folder / page.quote(name)).write_text(page.blocks(language)[0], encoding='utf-8')
-            add_to_project(folder / f'{folder.name}.csproj', page.blocks('xml'))
         terminal.start(command, ready='Now listening on')
         if urls[-1] in command.line:
             terminal.until(lambda: all(terminal.succeeds(f'curl --fail {url}/lamp') for url in urls), 'the nodes form their cluster')

@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
-using System.Xml.Linq;
 
 namespace Paxos.Packages.Tests;
 
@@ -31,18 +30,4 @@ public sealed class JitSettingsTests(Packages packages)
             Assert.DoesNotMatch("Tiered|ReadyToRun", reader.ReadToEnd());
         }
     });
-
-    [Theory]
-    [InlineData("Bank")]
-    [InlineData("Cluster")]
-    [InlineData("Orders")]
-    public void Each_sample_has_the_settings_of_the_first_app(string sample)
-    {
-        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "guide", "hosting.md"));
-        var recipe = XElement.Parse(page.Split("```xml")[1].Split("```")[0]).Elements().ToList();
-        var project = XDocument.Load(Path.Combine(Repository.Root, "src", "Samples", sample, $"Paxos.Samples.{sample}.csproj"));
-
-        Assert.NotEmpty(recipe);
-        Assert.All(recipe, setting => Assert.Equal(setting.Value, Assert.Single(project.Descendants(setting.Name)).Value));
-    }
 }
