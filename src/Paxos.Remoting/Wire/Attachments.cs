@@ -37,7 +37,12 @@ internal sealed class Attachments
 
     private readonly List<ReadOnlyMemory<byte>> items = [];
 
-    public static void Support(ActorSystem system) => Systems.AddOrUpdate(system, Mark);
+    public static void Support(ActorSystem system)
+    {
+        // With akka.actor.serialize-messages, a local receiver gets a deserialized copy of each message. It would have the placeholders.
+        if (!system.Settings.SerializeAllMessages)
+            Systems.AddOrUpdate(system, Mark);
+    }
 
     /// <summary>Serializes a message for Akka.Remote. Meanwhile, <see cref="Wrap"/> attaches large bytes.</summary>
     public static byte[] Serialize<T>(ActorSystem system, T message, Func<T, IMessage> format)
@@ -79,7 +84,7 @@ internal sealed class Attachments
         return parts;
     }
 
-    // With the setting akka.actor.serialize-messages, Akka also serializes messages that stay in the process.
+    // No connection writes the bytes if an app calls the serializer itself.
     private static bool IsForRemoting()
     {
         try

@@ -66,6 +66,10 @@ public sealed class AkkaSwitchesSpec
             var written = await paxos.Register<int>("count").WriteAsync(index, Ct);
             Assert.Equal(written, await paxos.Register<int>("count").ReadAsync(Ct));
             Assert.Equal(written, (await paxos.Register<int>("count").WatchAsync(ct: limit.Token).FirstAsync(Ct)).Value);
+            // Values of this size take another way through the serializer.
+            var large = await paxos.Register<string>("large").WriteAsync(new string((char)('a' + index), 20_000), Ct);
+            foreach (var reader in all)
+                Assert.Equal(large, await reader.GetRequiredService<IPaxos>().Register<string>("large").ReadAsync(Ct));
             Assert.Equal("0", await paxos.DecideAsync("first", $"{index}", Ct));
             Assert.Single((await paxos.ListDecisionsAsync(ct: Ct)).Items);
         }

@@ -62,7 +62,6 @@ public sealed class AttachmentsTests : IDisposable
         Assert.Equal(other.ToByteArray(), Attachments.Insert(other)!.SelectMany(part => part.ToArray()).ToArray());
     }
 
-    // With the setting akka.actor.serialize-messages.
     [Fact]
     public void A_message_that_stays_in_the_process_has_no_attachments()
     {
