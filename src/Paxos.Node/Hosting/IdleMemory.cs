@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Paxos.Node.Hosting;
 
 /// <summary>
@@ -6,59 +8,85 @@ namespace Paxos.Node.Hosting;
 /// </summary>
 internal sealed class IdleMemory
 {
-    // A collection that compacts stops all threads. For this heap, that takes a small part of the time after which peers suspect a node.
-    private const long MaxHeapBytes = 64 << 20;
+    // Moving a larger heap takes too long, even if it has few objects.
+    private const long MaxHeapBytes = 256 << 20;
 
-    // In a cluster of three, an idle node allocates about 3 MiB between two looks.
-    private const long QuietBytesPerLook = 16 << 20;
-    private const long YoungBytes = 4 << 20;
+    // In a cluster of three, an idle node allocates about 3 MiB between two checks.
+    private const long QuietBytesPerCheck = 16 << 20;
+
+    // The new objects that a quiet node may gather.
+    private const long MaxYoungBytes = 4 << 20;
+
+    // Bursts of load cause at most one whole collection in a minute.
+    private const int ChecksPerWhole = 12;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
-    // These two count the bytes that the process has allocated.
-    private long atLastLook;
-    private long atLastCollection;
+    // A fifth of the silence after which peers suspect a node by default.
+    private static readonly TimeSpan MaxTrial = TimeSpan.FromMilliseconds(100);
+
+    private long allocatedAtCheck;
+    private long allocatedAtCollection;
+    private long checks;
+    private long nextWhole;
+
+    // The start counts as a load.
     private bool hadLoad = true;
 
     public enum Collection
     {
         None,
 
-        /// <summary>New objects then reuse the same pages, instead of touching as many as the processor's cache holds.</summary>
+        /// <summary>Generation 0. New objects then reuse its pages, instead of touching as many as the processor's cache holds.</summary>
         Young,
 
-        /// <summary>Follows a load, or the start.</summary>
+        /// <summary>All generations.</summary>
         Whole,
     }
+
+    // Grows when a collection of all generations has ended. .NET collects a tiny heap in the foreground.
+    private static long LastWhole =>
+        Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
 
     public static Timer Start()
     {
         var memory = new IdleMemory();
-        return new Timer(_ => Collect(memory.Look(GC.GetTotalAllocatedBytes())), null, Interval, Interval);
+        return new Timer(_ => Collect(memory.Check(GC.GetTotalAllocatedBytes(), GC.GetTotalMemory(false))), null, Interval, Interval);
     }
 
     /// <summary>Returns the collection that is due.</summary>
-    public Collection Look(long allocatedBytes)
+    /// <param name="allocatedBytes">The bytes that the process has allocated since its start.</param>
+    /// <param name="heapBytes">The size of the heap, with its garbage.</param>
+    public Collection Check(long allocatedBytes, long heapBytes)
     {
-        (var recent, atLastLook) = (allocatedBytes - atLastLook, allocatedBytes);
-        if (recent > QuietBytesPerLook)
-        {
-            hadLoad = true;
+        var isQuiet = allocatedBytes - allocatedAtCheck <= QuietBytesPerCheck;
+        (allocatedAtCheck, hadLoad) = (allocatedBytes, hadLoad || !isQuiet);
+        checks++;
+        if (!isQuiet || allocatedBytes - allocatedAtCollection < MaxYoungBytes)
             return Collection.None;
-        }
-        if (allocatedBytes - atLastCollection < YoungBytes)
-            return Collection.None;
-        atLastCollection = allocatedBytes;
-        (var due, hadLoad) = (hadLoad ? Collection.Whole : Collection.Young, false);
-        return due;
+        allocatedAtCollection = allocatedBytes;
+        if (!hadLoad || checks < nextWhole || heapBytes > MaxHeapBytes)
+            return Collection.Young;
+        (hadLoad, nextWhole) = (false, checks + ChecksPerWhole);
+        return Collection.Whole;
     }
 
     private static void Collect(Collection due)
     {
-        if (due == Collection.None)
-            return;
-        GC.Collect(0);
-        if (due == Collection.Whole && GC.GetTotalMemory(forceFullCollection: false) <= MaxHeapBytes)
+        if (due == Collection.Young)
+            GC.Collect(0);
+        else if (due == Collection.Whole && CollectsQuickly())
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+    }
+
+    // Only a compaction returns all free pages, but it stops all threads. A collection in the background visits the same objects, so it
+    // shows how long that pause would be with this heap and the CPU time that the node gets.
+    private static bool CollectsQuickly()
+    {
+        var (before, began) = (LastWhole, Stopwatch.GetTimestamp());
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        while (LastWhole == before && Stopwatch.GetElapsedTime(began) < MaxTrial)
+            Thread.Sleep(MaxTrial / 20);
+        return Stopwatch.GetElapsedTime(began) < MaxTrial;
     }
 }
