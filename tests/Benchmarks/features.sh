@@ -37,14 +37,15 @@ restart() { # SYSTEM: prints nothing, and sets figure to the seconds until a wri
   figure=$(seconds $((written - began)))
 }
 
-cpu_ns() { local id; for id in ${nodes[$1]}; do cat "/proc/${pids[$id]}"/task/*/schedstat; done | awk '{ ns += $1 } END { printf "%.0f", ns }'; }
+cpu_ticks() { local id; for id in ${nodes[$1]}; do cat "/proc/${pids[$id]}/stat"; done | awk '{ sum += $14 + $15 } END { print sum }'; }
 
 idle() { # SYSTEM: sets figure to the percentage of a core that one node uses
   local before span
-  span=$(sized 5 1)
-  before=$(cpu_ns "$1")
+  span=$(sized 10 1)
+  before=$(cpu_ticks "$1")
   sleep "$span"
-  figure=$(awk -v ns=$(($(cpu_ns "$1") - before)) -v span="$span" 'BEGIN { printf "%.2f", ns / 1e7 / span / 3 }')
+  figure=$(awk -v ticks=$(($(cpu_ticks "$1") - before)) -v all=$((3 * span * $(getconf CLK_TCK))) \
+    'BEGIN { printf "%.2f", 100 * ticks / all }')
 }
 
 memory() { # SYSTEM: sets figure to the mean of the nodes in MiB
@@ -58,8 +59,10 @@ median() { printf '%s\n' "$@" | sort -n | sed -n "$((($# + 1) / 2))p"; }
 cost_row() { # NAME FUNCTION ROUNDS: a lower figure is better
   local round ours=() theirs=()
   for ((round = 0; round < $3; round++)); do
-    "$2" ours && ours+=("$figure")
-    "$2" etcd && theirs+=("$figure")
+    "$2" ours
+    ours+=("$figure")
+    "$2" etcd
+    theirs+=("$figure")
   done
   awk -v name="$1" -v a="$(median "${ours[@]}")" -v b="$(median "${theirs[@]}")" \
     'BEGIN { printf "| %s | %s | %s | %.2f |\n", name, a, b, (a > 0 ? b / a : 0) }'

@@ -1,4 +1,4 @@
-"""Retries a write on several servers in turns until one of them acknowledges it. Called by cold-start.sh.
+"""Retries a write on several servers in turns until one of them acknowledges it.
 
 usage: first_write.py METHOD BODY URL...
 

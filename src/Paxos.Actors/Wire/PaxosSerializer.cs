@@ -67,12 +67,22 @@ internal sealed class PaxosSerializer(ExtendedActorSystem system) : SerializerWi
         Decision.Retire m => DecisionFormat.ToProto(m).ToByteArray(),
         Decision.Retirement m => DecisionFormat.ToProto(m).ToByteArray(),
         Calls m => m.Content.ToByteArray(),
-        Replies m when m.Content.Items.Any(IsLarge) => Attachments.Serialize(system, m.Content, WithAttachments),
+        Replies m when HasLarge(m.Content) => Attachments.Serialize(system, m.Content, WithAttachments),
         Replies m => m.Content.ToByteArray(),
         _ => throw Unknown(obj),
     };
 
     private static bool IsLarge(Proto.Reply reply) => reply.Result.Length >= Attachments.MinBytes;
+
+    private static bool HasLarge(Proto.Replies replies)
+    {
+        for (var index = 0; index < replies.Items.Count; index++)
+        {
+            if (IsLarge(replies.Items[index]))
+                return true;
+        }
+        return false;
+    }
 
     // Changes a copy, because Akka.Remote serializes a message again if the connection was full.
     private static Proto.Replies WithAttachments(Proto.Replies replies)

@@ -88,7 +88,7 @@ internal sealed record RegisterAnswer(ulong Revision, EquatableArray<RegisterRow
 {
     public Value Encode()
     {
-        // A page is large, and a buffer that grows would copy it several times. The size is too small only for keys beyond ASCII.
+        // A page is large, and a buffer that grows would copy it several times. It grows only if a key is not ASCII.
         var bytes = (4 * CanonicalWriter.MaxNumberBytes) + (Next?.Length ?? 0);
         foreach (var row in Rows.AsSpan())
             bytes += (2 * CanonicalWriter.MaxNumberBytes) + row.Key.Length + row.Value.Bytes.Length;

@@ -34,11 +34,9 @@ internal sealed class SleepingExecutor(Config config, IDispatcherPrerequisites p
             {
                 waiting.Enqueue(run);
                 Monitor.Pulse(waiting);
-                // A sleeper that has been woken counts until it runs, and so does its task.
-                if (waiting.Count <= sleepers || threads == maxThreads)
-                    return;
-                new Thread(Run) { IsBackground = isBackground, Name = Id }.UnsafeStart();
-                threads++;
+                // A woken thread counts as a sleeper until it has the lock, so a thread starts only if the tasks outnumber the sleepers.
+                if (waiting.Count > sleepers && threads < maxThreads)
+                    StartThread();
             }
         }
 
@@ -49,6 +47,19 @@ internal sealed class SleepingExecutor(Config config, IDispatcherPrerequisites p
             {
                 isEnded = true;
                 Monitor.PulseAll(waiting);
+            }
+        }
+
+        private void StartThread()
+        {
+            try
+            {
+                new Thread(Run) { IsBackground = isBackground, Name = Id }.UnsafeStart();
+                threads++;
+            }
+            catch (Exception e) when (threads > 0 && (e is OutOfMemoryException or ThreadStartException))
+            {
+                // One of the other threads runs the task.
             }
         }
 
@@ -67,6 +78,10 @@ internal sealed class SleepingExecutor(Config config, IDispatcherPrerequisites p
             try
             {
                 task.Run();
+            }
+            catch (OutOfMemoryException)
+            {
+                // A report needs memory too, and its failure would end the process.
             }
             catch (Exception e)
             {

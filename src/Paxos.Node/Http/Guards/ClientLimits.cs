@@ -99,6 +99,7 @@ internal sealed class ClientLimits : ILoggerFactory
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("Only this class reads Kestrel's log.");
 
+    // Required by ILoggerFactory.
     public void Dispose()
     {
     }
