@@ -8,13 +8,13 @@ namespace Paxos.Node.Hosting;
 /// </summary>
 internal sealed class IdleMemory
 {
-    // Moving a larger heap takes too long, even if it has few objects.
+    // Compacting a larger heap takes too long, even if it has few objects.
     private const long MaxHeapBytes = 256 << 20;
 
     // In a cluster of three, an idle node allocates about 3 MiB between two checks.
     private const long QuietBytesPerCheck = 16 << 20;
 
-    // The new objects that a quiet node may gather.
+    // A quiet node collects garbage after it has allocated this much.
     private const long MaxYoungBytes = 4 << 20;
 
     // Bursts of load cause at most one whole collection in a minute.
@@ -22,7 +22,7 @@ internal sealed class IdleMemory
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
-    // A fifth of the silence after which peers suspect a node by default.
+    // A fifth of the failure detector's default timeout.
     private static readonly TimeSpan MaxTrial = TimeSpan.FromMilliseconds(100);
 
     private long allocatedAtCheck;
@@ -37,10 +37,10 @@ internal sealed class IdleMemory
     {
         None,
 
-        /// <summary>Generation 0. New objects then reuse its pages, instead of touching as many as the processor's cache holds.</summary>
+        /// <summary>Collects generation 0, so that new objects reuse its memory and the process does not grow.</summary>
         Young,
 
-        /// <summary>All generations.</summary>
+        /// <summary>Collects all generations, and compacts the heap if the pause will be short.</summary>
         Whole,
     }
 
@@ -56,7 +56,7 @@ internal sealed class IdleMemory
 
     /// <summary>Returns the collection that is due.</summary>
     /// <param name="allocatedBytes">The bytes that the process has allocated since its start.</param>
-    /// <param name="heapBytes">The size of the heap, with its garbage.</param>
+    /// <param name="heapBytes">The size of the heap, including dead objects.</param>
     public Collection Check(long allocatedBytes, long heapBytes)
     {
         var isQuiet = allocatedBytes - allocatedAtCheck <= QuietBytesPerCheck;
@@ -85,6 +85,7 @@ internal sealed class IdleMemory
     {
         var (before, began) = (LastWhole, Stopwatch.GetTimestamp());
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        // No method of GC waits for a background collection with a timeout, so this loop polls.
         while (LastWhole == before && Stopwatch.GetElapsedTime(began) < MaxTrial)
             Thread.Sleep(MaxTrial / 20);
         return Stopwatch.GetElapsedTime(began) < MaxTrial;

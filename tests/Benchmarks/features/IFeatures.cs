@@ -1,11 +1,11 @@
-/// <summary>The calls that both systems have, each made as that system's .NET client makes it.</summary>
+/// <summary>The operations that the benchmark measures. Each system implements them with its own .NET client.</summary>
 internal interface IFeatures
 {
     Task WriteAsync(string key, string value);
 
     Task WriteOverHttpAsync(HttpClient http, string key, string value);
 
-    /// <summary>Reads all keys with the prefix and their values, and returns their number.</summary>
+    /// <summary>Reads all keys and values under the prefix, and returns the number of keys.</summary>
     Task<int> ListAsync(string prefix);
 
     /// <summary>Calls the action with the value of each later write, until the token is canceled.</summary>

@@ -66,7 +66,7 @@ public sealed class AkkaSwitchesSpec
             var written = await paxos.Register<int>("count").WriteAsync(index, Ct);
             Assert.Equal(written, await paxos.Register<int>("count").ReadAsync(Ct));
             Assert.Equal(written, (await paxos.Register<int>("count").WatchAsync(ct: limit.Token).FirstAsync(Ct)).Value);
-            // Values of this size take another way through the serializer.
+            // The serializer sends values of 16 KiB or more as attachments.
             var large = await paxos.Register<string>("large").WriteAsync(new string((char)('a' + index), 20_000), Ct);
             foreach (var reader in all)
                 Assert.Equal(large, await reader.GetRequiredService<IPaxos>().Register<string>("large").ReadAsync(Ct));

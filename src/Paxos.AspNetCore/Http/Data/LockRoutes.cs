@@ -21,7 +21,7 @@ internal sealed class LockRoutes(Func<IPaxos> paxos, TimeProvider time, Cancella
 {
     public const string Prefix = "/v1/locks/";
 
-    // A request waits for this part of the timeout. It is less than a third, so that the answer arrives within a third.
+    // A request waits for this fraction of the lock's timeout. The answer is due within a third of it, which leaves time for the network.
     private const double WaitShare = 0.3;
 
     private static readonly RequestInputs OfTicket = new(["ticket"], [LockInputs.SecretHeader]);
