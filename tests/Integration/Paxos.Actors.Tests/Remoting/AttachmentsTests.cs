@@ -4,7 +4,6 @@ using Akka.Actor;
 using Akka.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
-using Paxos.Actors.ClientWire;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
