@@ -2,6 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Protocol;
 using Paxos.Protocol.Membership;
 
 namespace Paxos.Actors.Members;
@@ -15,12 +16,15 @@ internal sealed class FoundingOrders(NodeContext node, Formation formation, Rece
 {
     private readonly List<FoundCall> waiting = [];
 
-    // The calls whose order the formation has taken.
+    // The calls whose order the formation has taken, or that came while the founders were carrying out another order.
     private readonly List<FoundCall> taken = [];
     private bool isStartWaiting = node.Settings.Init;
 
     /// <summary>True if the founders would wait for ever, unless somebody orders the founding.</summary>
     public bool IsOrderMissing => !(isStartWaiting || formation.HasStandingOrder || formation.IsOrdered);
+
+    private bool IsFounding =>
+        formation is { State: FormationState.Forming, Genesis.Epoch: Configuration.FirstEpoch } && formation.Search?.Existing is null;
 
     private bool AreAllOnLoopback => node.Settings.Members.Values.Append(node.Settings.Self).All(founder => founder.Address is ""
         ? senders.All.Any(sender => sender.Member.Id == founder.Id && IsOnLoopback(sender.Address))
@@ -31,11 +35,12 @@ internal sealed class FoundingOrders(NodeContext node, Formation formation, Rece
     /// <summary>Call it before the formation decides what to write.</summary>
     public void Inform()
     {
-        if (formation.Genesis is not null)
+        if (formation.Genesis is null)
+            formation.HasStandingOrder = node.Settings.Bootstrap || (node.Settings.FoundsOnLoopback && AreAllOnLoopback);
+        else if (!IsFounding)
             return;
-        formation.HasStandingOrder = node.Settings.Bootstrap || (node.Settings.FoundsOnLoopback && AreAllOnLoopback);
         var current = waiting.FindAll(call => !IsOver(call) && !call.Canceled.IsCancellationRequested);
-        if ((isStartWaiting || current.Count > 0) && formation.TakeOrder(senders.Contains))
+        if (IsFounding || ((isStartWaiting || current.Count > 0) && formation.TakeOrder(senders.Contains)))
         {
             isStartWaiting = false;
             taken.AddRange(current);

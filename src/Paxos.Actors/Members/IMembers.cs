@@ -43,7 +43,8 @@ public interface IMembers
     /// <inheritdoc cref="AddAsync"/>
     Task<ConfigurationStatus> ReplaceAsync(string node, string? address = null, CancellationToken ct = default);
 
-    /// <summary>Transfers the leadership to another voter, and completes when this node sees that voter lead.</summary>
+    /// <summary>Transfers the leadership of the group default, and completes when this node sees the given voter lead it.</summary>
+    /// <remarks>The other groups keep their leaders.</remarks>
     Task TransferLeadershipAsync(string node, CancellationToken ct = default);
 
     /// <summary>

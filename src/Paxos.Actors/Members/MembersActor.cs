@@ -154,7 +154,7 @@ internal sealed class MembersActor : RestartingActor, IWithTimers, IHost
             : [];
         return new NotAppliedException(NotAppliedReason.NoQuorum, silent.Count == 0
             ? "There is no leader that this node can reach, so nothing was changed. Try again in a moment."
-            : $"Nothing was changed, because a change of the members needs a majority of the voters, and {string.Join(" and ", silent)} cannot be "
+            : $"Nothing was changed, because this request needs a majority of the voters, and {string.Join(" and ", silent)} cannot be "
                 + "heard. Start them with their own data directories. If the disks of a majority are lost, the cluster cannot be repaired, "
                 + "but 'paxos recover' begins a new one with the data of one node.");
     }

@@ -15,12 +15,24 @@ internal static class InitCommand
     private static async Task<int> RunAsync(ClientRun run, CancellationToken ct)
     {
         using var node = run.Connect();
-        var outcome = await EndpointRound.RunAsync(node, run.Endpoints, new MemberClient(node).InitAsync, Search, isRead: false, ct);
+        var client = new MemberClient(node);
+        var mayHaveOrdered = false;
+        var outcome = await EndpointRound.RunAsync(node, run.Endpoints, OrderAsync, Search, isRead: false, ct);
         if (outcome.Answer is not Answer.Document<InitDocument> { Content: var result })
             return await MembersCommand.FailAsync(run, outcome, "the cluster may still be founded. You can repeat the command:");
-        await run.Output.WriteLineAsync(run.Json
-            ? JsonSerializer.Serialize(result, TerminalJson.Indented.InitDocument)
-            : result.Founded ? "founded" : "the cluster exists already");
+        await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(result, TerminalJson.Indented.InitDocument)
+            : result.Founded ? "founded"
+            : mayHaveOrdered ? "the cluster exists now. Another node did not confirm this order, which may have founded it"
+            : "the cluster exists already");
+        if (!result.Founded && !mayHaveOrdered && outcome.Endpoint!.IsLoopback)
+            await run.Error.WriteLineAsync("If all founders are on loopback, they found their cluster at their start, and need no order.");
         return ExitCode.Done;
+
+        async Task<Answer> OrderAsync(Uri endpoint, CancellationToken token)
+        {
+            var answer = await client.InitAsync(endpoint, token);
+            mayHaveOrdered |= answer is Answer.Unknown;
+            return answer;
+        }
     }
 }

@@ -26,7 +26,11 @@ internal static class MembersCommand
         var id = Id();
         return new Command("leader", "Change the leader")
         {
-            ClientCommand.Create("transfer", "Make another voter the leader", [id], (parsed, run, ct) => TransferAsync(run, Checked(parsed.GetRequiredValue(id)), ct)),
+            ClientCommand.Create(
+                "transfer",
+                "Make another voter the leader of the group default",
+                [id],
+                (parsed, run, ct) => TransferAsync(run, Checked(parsed.GetRequiredValue(id)), ct)),
         };
     }
 
@@ -114,6 +118,8 @@ internal static class MembersCommand
         if (outcome.Answer is Answer.Led led)
         {
             await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(led.Leader, TerminalJson.Indented.LeaderDocument) : led.Leader.Id);
+            await run.Error.WriteLineAsync(
+                $"Node {id} leads the group default. Other groups, such as paxos-leases, keep their leaders, which 'paxos status' shows.");
             return ExitCode.Done;
         }
         return await FailAsync(run, outcome, "it is not known who leads. Look with 'paxos status' before you ask again:");

@@ -46,6 +46,22 @@ public sealed class FoundingSpec
         await cluster.HasAsync("abc/");
     });
 
+    [Fact]
+    public Task An_order_that_comes_during_the_founding_does_not_find_an_existing_cluster() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create("paxos.bootstrap = on\n");
+        var lost = cluster.Network.Lose(it => it.Message is Heartbeat { Hello.Genesis: not null });
+        foreach (var node in cluster.Names)
+            cluster.Start(node);
+        await lost.FiredAsync(12);
+        Assert.All(cluster.Names, node => Assert.Equal(NodeState.Forming, cluster[node].Status.State));
+
+        var orders = cluster.Names.Select(node => cluster[node].Members.FoundAsync()).ToList();
+        lost.Stop();
+
+        Assert.All(await Task.WhenAll(orders), Assert.True);
+    });
+
     [Theory]
     [InlineData("", "paxos.init = on")]
     [InlineData(AutoJoins, "paxos.init = on")]

@@ -93,6 +93,7 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
         Assert.Equal("""{"id":"a","http":"http://127.0.0.1:8080"}""", await response.Content.ReadAsStringAsync());
         var run = await CommandLineRun.Of("leader", "transfer", "a", "--endpoints", server.Url);
         Assert.Equal((0, "a"), (run.ExitCode, run.Output.Trim()));
+        Assert.Contains("Other groups, such as paxos-leases, keep their leaders", run.Error, StringComparison.Ordinal);
         Assert.Equal(["transfer a", "transfer a"], members.Asked);
     }
 
@@ -100,7 +101,9 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
     public async Task Init_succeeds_for_a_new_and_for_an_existing_cluster_and_fails_if_a_founder_is_missing()
     {
         Assert.Equal((0, "founded"), await InitAsync());
-        Assert.Equal((0, "the cluster exists already"), await InitAsync());
+        var (code, said) = await InitAsync();
+        Assert.Equal(0, code);
+        Assert.Matches(@"^the cluster exists already\s+If all founders are on loopback", said);
         members.Mistake = new MembershipRefusedException("Waiting for c.");
         Assert.Equal((ExitCode.Refused, "paxos init: Waiting for c."), await InitAsync());
 
@@ -109,6 +112,17 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
             var run = await CommandLineRun.Of("init", "--endpoints", server.Url);
             return (run.ExitCode, (run.Output + run.Error).Trim());
         }
+    }
+
+    [Fact]
+    public async Task Init_does_not_deny_its_own_order_after_an_unknown_outcome()
+    {
+        (members.Mistake, members.IsMistakeOnce) = (new OutcomeUnknownException("The order was taken."), true);
+
+        var run = await CommandLineRun.Of("init", "--endpoints", $"{server.Url},{server.Url}");
+
+        Assert.Equal((0, 2), (run.ExitCode, members.Asked.Count));
+        Assert.Contains("which may have founded it", run.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -199,6 +213,8 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
 
         public Exception? Mistake { get; set; }
 
+        public bool IsMistakeOnce { get; set; }
+
         public async Task<bool> FoundAsync(CancellationToken ct)
         {
             await AnswerAsync("found");
@@ -224,7 +240,9 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
         private Task<ConfigurationStatus> AnswerAsync(string asked)
         {
             Asked.Add(asked.Trim());
-            return Mistake is null ? Task.FromResult(Now) : Task.FromException<ConfigurationStatus>(Mistake);
+            return Mistake is null || (IsMistakeOnce && Asked.Count > 1)
+                ? Task.FromResult(Now)
+                : Task.FromException<ConfigurationStatus>(Mistake);
         }
     }
 }
