@@ -117,6 +117,9 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
         SessionExpiredException => Unavailable(NoLeader, e.Message),
         MembershipRefusedException => new(409, Prefix + "membership-refused", "The members were not changed, for certain", e.Message),
         KeyConflictException => new(422, Prefix + "key-conflict", "The idempotency key was used for something else", e.Message),
+        // .NET appends the name of a method's parameter, which means nothing to the caller.
+        ArgumentException { ParamName: { Length: > 0 } name } =>
+            BadRequest(e.Message.Replace(new ArgumentException("", name).Message, "", StringComparison.Ordinal)),
         ArgumentException => BadRequest(e.Message),
         BadHttpRequestException { StatusCode: 401 } => Unauthenticated(e.Message),
         BadHttpRequestException { StatusCode: var status } => BadRequest(e.Message) with { Status = status },

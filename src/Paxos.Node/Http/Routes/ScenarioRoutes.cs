@@ -75,7 +75,7 @@ internal sealed class ScenarioRoutes
     {
         if (await RequestBody.ReadAsync(context, MaxBytes) is not { } body)
             return Problem.BadRequest($"The scenario has more than {MaxBytes} bytes.");
-        return await PlayAsync(context, () => Scenario.Parse(RequestBody.TextOf(body), "scenario"), Animation.Of);
+        return await PlayAsync(context, () => Scenario.Parse(RequestBody.TextOf(body), "scenario"), Animation.OfVisitor);
     }
 
     private async Task<Problem?> PlayAsync(HttpContext context, Func<Scenario> open, Func<Scenario, int, CancellationToken, Animation> play)

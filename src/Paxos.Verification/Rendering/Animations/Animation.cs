@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Paxos.Verification.Invariants;
 using Paxos.Verification.Scenarios;
 
@@ -18,6 +19,10 @@ internal sealed record Animation(
     IReadOnlyList<string> Steps,
     IReadOnlyList<Frame> Frames)
 {
+    /// <summary>The result of a visitor's run so far. It belongs to no frame, because the run can always go on.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Result { get; init; }
+
     /// <summary>
     /// Plays all steps. A step that has no effect is a frame that says so, because a visitor may try anything.
     /// </summary>
@@ -25,19 +30,34 @@ internal sealed record Animation(
     /// <exception cref="ScenarioException">The nodes have sent more messages.</exception>
     /// <exception cref="OperationCanceledException"/>
     public static Animation Of(Scenario scenario, int messages, CancellationToken cancellation) =>
-        Film(scenario, new RunLimits(messages, cancellation), isLesson: false);
+        From(scenario, Film(scenario, messages, cancellation));
 
-    /// <summary>Plays all steps, and ends with the result. A visitor's own run has no result, because it can always go on.</summary>
+    /// <summary>Plays all steps, and tells the result in the last frame.</summary>
     /// <inheritdoc cref="Of"/>
-    public static Animation OfLesson(Scenario scenario, int messages, CancellationToken cancellation) =>
-        Film(scenario, new RunLimits(messages, cancellation), isLesson: true);
+    public static Animation OfLesson(Scenario scenario, int messages, CancellationToken cancellation)
+    {
+        var camera = Film(scenario, messages, cancellation);
+        camera.Conclude();
+        return From(scenario, camera);
+    }
 
-    private static Animation Film(Scenario scenario, RunLimits limits, bool isLesson)
+    /// <summary>Plays all steps, and sets the <see cref="Result"/>.</summary>
+    /// <inheritdoc cref="Of"/>
+    public static Animation OfVisitor(Scenario scenario, int messages, CancellationToken cancellation)
+    {
+        var camera = Film(scenario, messages, cancellation);
+        return From(scenario, camera) with { Result = camera.TellResult() };
+    }
+
+    private static Camera Film(Scenario scenario, int messages, CancellationToken cancellation)
     {
         var camera = new Camera(scenario);
-        scenario.Observe(limits, camera.See);
-        if (isLesson)
-            camera.Conclude();
+        scenario.Observe(new RunLimits(messages, cancellation), camera.See);
+        return camera;
+    }
+
+    private static Animation From(Scenario scenario, Camera camera)
+    {
         return new Animation(
             scenario.Title,
             [.. scenario.Introduction.TakeWhile(line => !line.StartsWith("Source:", StringComparison.Ordinal))],

@@ -61,6 +61,8 @@ internal sealed class Camera(Scenario scenario)
         frames[last] = frames[last] with { Sentences = [.. frames[last].Sentences, .. remarks, narrator.TellResult()] };
     }
 
+    public string TellResult() => narrator.TellResult();
+
     /// <summary>Finds out which messages were sent, which were lost, and which have arrived.</summary>
     private (List<AnimatedMessage> Sent, List<int> Lost, List<int> Arrived) Follow(Moment moment)
     {

@@ -86,7 +86,7 @@ internal sealed class Network(RunLimits limits)
     private List<Flight> Match(Selector selector)
     {
         var matching = flights.Where(flight => Matches(selector, flight));
-        return [.. selector.IsOne ? matching.Take(1) : matching];
+        return [.. selector.IsOne ? matching.Skip(selector.Skipped).Take(1) : matching];
     }
 
     private static bool Matches(Selector selector, Flight flight)

@@ -65,4 +65,7 @@ internal closed record Command
 internal sealed record Selector(string? Kind, string? Argument, NodeId? From, NodeId? To, Role? Role)
 {
     public bool IsOne => Kind is not null && From is not null && To is not null;
+
+    /// <summary>The number of older matching messages that the selection of one message passes over.</summary>
+    public int Skipped { get; init; }
 }

@@ -85,12 +85,17 @@ internal sealed partial class Vocabulary(
                 : $"'{kind}' is no message. The messages: {string.Join(", ", messages)}");
         }
         var argument = match.Groups["argument"];
-        return new Selector(
+        var selector = new Selector(
             kind,
             argument.Success ? argument.Value : null,
             Unless(match.Groups["from"].Value) is { } from ? Node(from) : null,
             Unless(match.Groups["to"].Value) is { } to ? Node(to) : null,
             match.Groups["role"] is { Success: true } role ? ParseRole(role.Value) : null);
+        if (match.Groups["place"] is not { Success: true } place)
+            return selector;
+        return selector.IsOne
+            ? selector with { Skipped = Number(place.Value, 1) - 1 }
+            : throw Problem($"a number selects one of several equal messages, so the line cannot have a *: {verb} Prepare a->b 2");
 
         static string? Unless(string text) => text == "*" ? null : text;
     }
@@ -127,6 +132,6 @@ internal sealed partial class Vocabulary(
 
     public static string[] Words(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
-    [GeneratedRegex(@"^(?<kind>\*|[A-Za-z]+)(\((?<argument>.*)\))?\s+(?<from>\S+?)->(?<to>[^\s.]+)(\.(?<role>\S+))?$")]
+    [GeneratedRegex(@"^(?<kind>\*|[A-Za-z]+)(\((?<argument>.*)\))?\s+(?<from>\S+?)->(?<to>[^\s.]+)(\.(?<role>\S+))?(\s+(?<place>\d+))?$")]
     private static partial Regex SelectorPattern();
 }

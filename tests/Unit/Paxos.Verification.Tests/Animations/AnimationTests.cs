@@ -90,6 +90,30 @@ public sealed class AnimationTests
         Assert.Equal(3, animation.Frames[3].Sent.Count);
     }
 
+    [Theory]
+    [InlineData("", 2)]
+    [InlineData(" 1", 2)]
+    [InlineData(" 2", 4)]
+    public void A_number_selects_one_of_two_equal_messages(string number, int lost)
+    {
+        var animation = Play($"nodes a b c\ndecide a blue\nduplicate Prepare a->b\ndrop Prepare(1.a) a->b{number}");
+
+        Assert.Equal([lost], animation.Frames[^1].Lost);
+    }
+
+    [Theory]
+    [InlineData("nodes a b c")]
+    [InlineData("nodes a b c\ndecide a blue\ncrash a")]
+    [InlineData("log a b c")]
+    [InlineData("log a b c protocol=raft\nstand a\nwait\ncrash a\ncrash b\ncrash c")]
+    [InlineData("founders a b c")]
+    public void A_visitors_run_has_a_result_at_any_moment(string text)
+    {
+        var animation = Animation.OfVisitor(Scenario.Parse(text, "file.txt"), Plenty, default);
+
+        Assert.Matches(@"^The result: \w", animation.Result);
+    }
+
     [Fact]
     public void A_run_without_end_is_stopped()
     {

@@ -7,6 +7,7 @@ public sealed class ScenarioRunnerTests
     [Theory]
     [InlineData("deliver Promise b->a", "nothing in flight matches. In flight: Prepare(1.a) a->a; Prepare(1.a) a->b; Prepare(1.a) a->c")]
     [InlineData("deliver Prepare(2.a) a->b", "nothing in flight matches")]
+    [InlineData("drop Prepare a->b 2", "nothing in flight matches")]
     [InlineData("drop Accept *->*", "nothing in flight matches")]
     [InlineData("duplicate * b->*", "nothing in flight matches")]
     [InlineData("deliver Prepare a->b.proposer", "nothing in flight matches")]
