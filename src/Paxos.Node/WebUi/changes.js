@@ -1,7 +1,9 @@
 /** @import { ClusterModel } from './model.js' */
-import { majorityOf } from './model.js';
+import { listOf, majorityOf } from './model.js';
 
 /** @typedef {'add' | 'promote' | 'replace' | 'remove' | 'lead'} Action */
+
+const maxNamedGroups = 5;
 
 /**
  * Says why the cluster would refuse a change, or why it has no effect. Undefined: the status shows no such reason.
@@ -59,8 +61,23 @@ export function effectOf(action, id, cluster) {
         `The number of voters stays ${voters}. Until the new ${id} has copied all data, ${marginOf(voters, connected - share)}.`,
       ];
     case 'lead':
-      return [`Calls wait for a moment, while ${id} takes over.`, 'The cluster can lose as many voters as before.'];
+      return [
+        `Only the group ${cluster.groups[0].name} moves to ${id}. Its calls wait for a moment.`,
+        ...otherLeadersOf(id, cluster),
+        'The cluster can lose as many voters as before.',
+      ];
   }
+}
+
+/**
+ * Returns a sentence for each other node that still leads groups after a transfer.
+ * @param {string} id The node that gets the first group.
+ * @param {ClusterModel} cluster
+ */
+export function otherLeadersOf(id, { groups }) {
+  const staying = groups.slice(1).filter(({ leader }) => leader !== null && leader !== id);
+  return [...Map.groupBy(staying, (group) => group.leader)].map(([leader, led]) =>
+    `Node ${leader} still leads ${led.length > maxNamedGroups ? `${led.length} other groups` : listOf(led.map((group) => group.name))}.`);
 }
 
 /**

@@ -1,6 +1,6 @@
 /** @import { App } from './app.js' */
 import { h } from './dom.js';
-import { hasStopped } from './model.js';
+import { absenceOf } from './model.js';
 
 /**
  * Returns the header's line, which names the node that answers the page.
@@ -12,12 +12,10 @@ export function connectionOf(app) {
   if (exile)
     return [`Node ${home.report.last?.node} is not a member.`, ...linksTo(exile.members.slice(0, 1))];
   if (!status)
-    return [!cluster && home.report.failure ? 'No node answers.' : 'Connecting…'];
+    return !cluster && home.report.failure ? ['No node answers.', ...linksTo(app.nodes.others, 'Try')] : ['Connecting…'];
   if (app.node === location.origin)
-    return [hasStopped(status) ? `Node ${status.node} takes no part` : `Connected to node ${status.node}`];
-  const cause = !home.status ? `${location.host} is away`
-    : hasStopped(home.status) ? `Node ${home.status.node} takes no part`
-    : `${location.host} does not serve`;
+    return [absenceOf(status) ?? `Connected to node ${status.node}`];
+  const cause = !home.status ? `${location.host} is away` : absenceOf(home.status) ?? `${location.host} does not serve`;
   return [`${cause}. The page goes on with `, linkTo(status.node, app.node)];
 }
 
@@ -32,9 +30,12 @@ export function exileOf(app) {
     home.status?.reason && h('p', { class: 'muted' }, home.status.reason));
 }
 
-/** @param {{ id: string, http: string | null }[]} members */
-function linksTo(members) {
-  const links = members.flatMap(({ id, http }, i) => [i === 0 ? ' Open ' : ' or ', linkTo(id, new URL(`${http}`).origin)]);
+/**
+ * Returns a sentence with links to the pages of these members, or nothing.
+ * @param {{ id: string, http: string | null }[]} members
+ */
+export function linksTo(members, verb = 'Open') {
+  const links = members.flatMap(({ id, http }, i) => [i === 0 ? ` ${verb} ` : ' or ', linkTo(id, new URL(`${http}`).origin)]);
   return links.length === 0 ? [] : [...links, '.'];
 }
 

@@ -21,6 +21,8 @@ export function protect(draft) {
   return () => void drafts.delete(draft);
 }
 
+export const hasDrafts = () => losses().length > 0;
+
 /** Returns true if nothing would be lost, or if the visitor accepts the loss. */
 export function mayLeave() {
   const lost = losses();
@@ -46,6 +48,6 @@ export function guardAddress(event) {
 
 /** @param {BeforeUnloadEvent} event */
 function askBeforeUnload(event) {
-  if (losses().length > 0)
+  if (hasDrafts())
     event.preventDefault();
 }

@@ -27,6 +27,18 @@ export function withEdits(original, edited) {
 }
 
 /**
+ * Returns a text after a paste into the text area that shows it.
+ * @param {string} text
+ * @param {number} start Of the selection in the text area, in which CRLF is one character.
+ * @param {number} end
+ * @param {string} pasted
+ */
+export function withPaste(text, start, end, pasted) {
+  const characters = text.match(/\r\n|./gs) ?? [];
+  return characters.slice(0, start).join('') + pasted + characters.slice(end).join('');
+}
+
+/**
  * Returns for each line the index that it had before the edit, or -1 if it is new.
  * @param {string[]} before
  * @param {string[]} after

@@ -1,5 +1,6 @@
 /** @import { User } from './user.js' */
 /** @import { Item } from './store.js' */
+import { mayAll, stemOf } from './user.js';
 
 /**
  * Returns the prefixes with which a user may read a list.
@@ -7,12 +8,9 @@
  * @param {string | null} folder What permissions put before the list's names, such as `lock/`. Null: only admins may read the list.
  */
 export function readablePrefixes(user, folder) {
-  if (!user)
+  if (!user || (folder === null ? mayAll(user, 'admin', '') : mayAll(user, 'read', folder)))
     return [''];
-  if (folder === null)
-    return user.isAdmin ? [''] : [];
-  return user.prefixes.flatMap((prefix) =>
-    folder.startsWith(prefix) ? [''] : prefix.startsWith(folder) ? [prefix.slice(folder.length)] : []);
+  return folder === null ? [] : user.read.map(stemOf).filter((stem) => stem.startsWith(folder)).map((stem) => stem.slice(folder.length));
 }
 
 /**

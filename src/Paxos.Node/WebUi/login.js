@@ -1,10 +1,12 @@
 /** @import { App } from './app.js' */
 /** @import { User } from './user.js' */
 import { signInAs } from './address.js';
+import { linksTo } from './connection.js';
 import { h, update } from './dom.js';
-import { discardDrafts, mayLeave } from './drafts.js';
-import { readToken, storeToken } from './token.js';
-import { userOf } from './user.js';
+import { discardDrafts, hasDrafts, mayLeave } from './drafts.js';
+import { poll } from './knowledge.js';
+import { endToken, hasEndedElsewhere, readToken, storeToken } from './token.js';
+import { isName, rightsOf, stemOf, userOf } from './user.js';
 
 /** An admin may change the user's permissions at any time. */
 const intervalMs = 5000;
@@ -34,6 +36,9 @@ export class Login {
   async begin() {
     document.getElementById('account')?.append(this.#account, this.#signOut);
     this.#signOut.hidden = readToken() === null;
+    for (const event of ['storage', 'pageshow'])
+      addEventListener(event, () => this.#followSignOut());
+    this.#followSignOut();
     await this.#follow();
   }
 
@@ -43,6 +48,21 @@ export class Login {
    */
   renew() {
     return this.#renewal ??= this.#renew().catch(() => false).finally(() => this.#renewal = undefined);
+  }
+
+  /** Ends this page if the visitor has signed out in a copy of the tab. Unsaved text waits, hidden, for the same user. */
+  #followSignOut() {
+    if (!hasEndedElsewhere())
+      return;
+    storeToken(null);
+    if (hasDrafts()) {
+      const note = 'You have signed out in another tab. Sign in again to keep the unsaved text.';
+      this.#renewal ??= this.#askForToken(note).then(() => true).finally(() => this.#renewal = undefined);
+    } else if (this.user) {
+      this.#changeUser(null);
+    } else {
+      signInAs('');
+    }
   }
 
   async #follow() {
@@ -112,9 +132,30 @@ export class Login {
     discardDrafts();
     document.body.replaceChildren();
     signInAs('');
+    endToken();
+    /** @type {Promise<false>} */
+    const never = new Promise(() => {});
+    // The requests of this page wait for ever, and open no sign-in.
+    this.#renewal = never;
+    poll(() => this.#reload(token));
+    return never;
+  }
+
+  /**
+   * Reloads the page if its node answers. Otherwise the browser would replace the page with its own error.
+   * @param {string | null} token
+   */
+  async #reload(token) {
+    try {
+      await this.app.ask(location.origin, '/health/live', { token: null }, intervalMs);
+    } catch {
+      update(document.body, h('body', {}, h('main', {}, h('p', { role: 'status' },
+        `You are signed out. ${location.host} does not answer, and this page waits for it.`, ...linksTo(this.app.nodes.others)))));
+      return;
+    }
     storeToken(token);
     location.reload();
-    return new Promise(() => {});
+    await new Promise(() => {});
   }
 
   /**
@@ -169,11 +210,13 @@ export class Login {
  * @param {User} user
  * @param {boolean} hasToken
  */
-function describe({ name, rights }, hasToken) {
-  const keysOf = (/** @type {string[]} */ prefixes) =>
-    prefixes.includes('') ? ['all keys'] : prefixes.flatMap((prefix, i) => [i > 0 && ', ', h('code', {}, `${prefix}…`)]);
-  const sentences = rights.flatMap(({ verb, prefixes }, i) =>
-    [i > 0 ? '; ' : '. ', i > 0 ? verb.toLowerCase() : verb, ' ', ...keysOf(prefixes)]);
-  return ['Signed in as ', h('b', {}, name), !hasToken && ' by the browser’s certificate',
+function describe(user, hasToken) {
+  const rights = rightsOf(user);
+  const keysOf = (/** @type {string[]} */ permissions) => permissions.includes('') ? ['all keys'] : permissions
+    .flatMap((permission) => isName(permission) ? [permission, `${permission}/…`] : `${stemOf(permission)}…`)
+    .flatMap((keys, i) => [i > 0 && ', ', h('code', {}, keys)]);
+  const sentences = rights.flatMap(({ verb, permissions }, i) =>
+    [i > 0 ? '; ' : '. ', i > 0 ? verb.toLowerCase() : verb, ' ', ...keysOf(permissions)]);
+  return ['Signed in as ', h('b', {}, user.name), !hasToken && ' by the browser’s certificate',
     ...rights.length > 0 ? sentences : ['. Has no permissions']];
 }

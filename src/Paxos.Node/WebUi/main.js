@@ -3,6 +3,7 @@ import { App } from './app.js';
 import { connectionOf } from './connection.js';
 import { h, update } from './dom.js';
 import { guardAddress } from './drafts.js';
+import { watchGestures } from './gestures.js';
 import * as cluster from './views/cluster.js';
 import * as data from './views/data.js';
 import * as learn from './views/learn.js';
@@ -65,6 +66,7 @@ addEventListener('pageshow', (event) => {
 addEventListener('hashchange', checkAddress);
 addEventListener('hashchange', guardAddress);
 checkAddress();
+watchGestures();
 app.login.begin().then(() => {
   claimAddresses();
   addEventListener('hashchange', show);

@@ -40,6 +40,15 @@ export function hasStopped(status) {
 }
 
 /**
+ * Says in a few words why a node takes no part. Undefined: it does.
+ * @param {Status} status
+ */
+export function absenceOf({ node, state }) {
+  return state === 'running' ? undefined
+    : `Node ${node} ${state === 'forming' ? 'waits to join a cluster' : state === 'recovering' ? 'is starting' : 'takes no part'}`;
+}
+
+/**
  * Returns true if a node is no member. A member whose data are lost or differ is `refused` too, so the running nodes decide.
  * @param {Status['state']} state
  * @param {'listed' | 'unlisted' | 'awaited' | 'silent'} byOthers What the running nodes last said. awaited, silent: none has answered.
@@ -49,12 +58,13 @@ export function isRemoved(state, byOthers) {
 }
 
 /**
- * Puts together what the nodes say about themselves and each other. Returns null if no node that takes part answers.
+ * Puts together what the running nodes say about themselves and each other. Returns null if none answers. Any other node speaks only for
+ * itself, because it knows no more of the cluster than its settings or its last moment.
  * @param {Map<string, Pick<KnownNode, 'address' | 'status' | 'hasAnswered' | 'missed'>>} nodes
  * @returns {ClusterModel | null}
  */
 export function clusterOf(nodes) {
-  const answers = [...nodes.values()].flatMap(({ status }) => status && !hasStopped(status) ? status : []);
+  const answers = [...nodes.values()].flatMap(({ status }) => status?.state === 'running' ? status : []);
   if (answers.length === 0)
     return null;
   const { configuration } = newest(answers.map((status) => status.groups[0]), (group) => group.configuration.epoch);

@@ -1,6 +1,6 @@
 /** @import { App } from './app.js' */
 import { Fact, poll } from './knowledge.js';
-import { clusterOf, hasStopped, isRemoved } from './model.js';
+import { absenceOf, clusterOf, hasStopped, isRemoved, unknownState } from './model.js';
 
 /**
  * The answer of `/v1/status`.
@@ -117,14 +117,25 @@ export class Nodes {
     return clusterOf(this.known);
   }
 
+  /** The title instead of a summary, while `cluster` is null. */
+  get headline() {
+    const { status } = this.home;
+    return (status && !hasStopped(status) && absenceOf(status)) || unknownState;
+  }
+
+  /** The members whose pages the visitor can try instead of this one. */
+  get others() {
+    return this.#members.filter(({ id, http }) => http && this.known.get(id) !== this.home);
+  }
+
   /** Says why nothing is known about the cluster. Empty: the page still waits for the first answer. */
   get outage() {
     if (this.exile)
       return 'No member answers this page.';
-    const stopped = this.#all()
-      .flatMap(({ status }) => status && hasStopped(status) ? `Node ${status.node} takes no part. ${status.reason ?? ''}` : []);
-    if (stopped.length > 0)
-      return stopped.join(' ');
+    const absent = this.#all().flatMap(({ status }) => status && absenceOf(status) ? status : []);
+    const own = (/** @type {Status} */ status) => absenceOf(status) === this.headline;
+    if (absent.length > 0)
+      return absent.map((status) => `${own(status) ? 'It cannot say whether a cluster serves' : absenceOf(status)}. ${status.reason ?? ''}`).join(' ');
     const { report } = this.#all().reduce((newest, node) => (node.report.at ?? 0) > (newest.report.at ?? 0) ? node : newest);
     return report.line();
   }
@@ -137,7 +148,7 @@ export class Nodes {
     const status = this.home.report.last;
     if (!status || !isRemoved(status.state, this.#listingOfHome(status.node)))
       return undefined;
-    const others = this.#members.filter(({ id, http }) => http && this.known.get(id) !== this.home);
+    const { others } = this;
     const answering = others.filter(({ id }) => this.known.get(id)?.status?.state === 'running');
     return {
       text: `Node ${status.node}, which served this page, is not a member of the cluster.`,
@@ -257,16 +268,19 @@ export class Nodes {
    * @param {Status} status
    */
   #learnMembers(asked, status) {
-    this.#members = [...new Map(status.groups
+    const named = [...new Map(status.groups
       .flatMap(({ configuration }) => [...configuration.voters, ...configuration.learners])
       .map((member) => [member.id, member])).values()];
-    this.#isDirect ||= this.#members.some(({ http }) => http && isHere(new URL(http)));
+    // A node that has just started knows no address of those that are away.
+    const earlierHttp = (/** @type {string} */ id) => this.#members.find((member) => member.id === id)?.http ?? null;
+    this.#members = named.map((member) => ({ ...member, http: member.http ?? earlierHttp(member.id) }));
+    this.#isDirect ||= named.some(({ http }) => http && isHere(new URL(http)));
     /** @type {Map<string, KnownNode>} */
     const known = new Map([[status.node, asked]]);
-    for (const { id, http } of this.#members.filter((member) => member.id !== status.node)) {
+    for (const { id, http } of named.filter((member) => member.id !== status.node)) {
       const address = !this.#isDirect || !http ? '' : isHere(new URL(http)) ? location.origin : new URL(http).origin;
       const node = this.known.get(id);
-      // A node may have started again at another address. A node that has just started knows no address of those that are away.
+      // A node may have started again at another address.
       const stays = node && node !== asked && (node.address === address || !http || node.status?.state === 'running');
       known.set(id, stays ? node : address === location.origin && asked !== this.home ? this.home : new KnownNode(address));
     }
@@ -281,7 +295,7 @@ export class Nodes {
   #isHeard(node) {
     const id = [...this.known].find(([, known]) => known === node)?.[0];
     const others = [...this.known.values()]
-      .flatMap((other) => other !== node && other.status && !hasStopped(other.status) ? other.status : []);
+      .flatMap((other) => other !== node && other.status?.state === 'running' ? other.status : []);
     return others.length === 0 ? undefined : others.some(({ peers }) => peers.some((peer) => peer.id === id && peer.isHeard));
   }
 }

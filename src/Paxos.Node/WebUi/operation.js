@@ -2,11 +2,19 @@
 /** @import { Action } from './changes.js' */
 /** @import { ClusterModel } from './model.js' */
 /** @import { Status } from './nodes.js' */
+import { otherLeadersOf } from './changes.js';
 
 /** @typedef {{ level: 'waiting' | 'done' | 'problem', text: string }} Report */
 
 /** @type {Record<Action, string>} */
 export const names = { lead: 'Make leader', promote: 'Give a vote', replace: 'Replace', remove: 'Remove', add: 'Add' };
+
+/**
+ * Returns a change in words, such as "give d a vote".
+ * @param {Action} action
+ * @param {string} id
+ */
+export const nameOf = (action, id) => action === 'lead' ? `make ${id} the leader` : action === 'promote' ? `give ${id} a vote` : `${action} ${id}`;
 
 /** A change of the members or of the leader, from its request to its outcome. */
 export class Operation {
@@ -38,7 +46,7 @@ export class Operation {
     this.action = action;
     this.id = id;
     this.address = address;
-    this.name = action === 'lead' ? `make ${id} the leader` : action === 'promote' ? `give ${id} a vote` : `${action} ${id}`;
+    this.name = nameOf(action, id);
   }
 
   get isPending() {
@@ -81,14 +89,18 @@ export class Operation {
       if (missing)
         return { level: 'waiting', text: missing };
     }
+    // The node's reason describes an outage that is over.
+    if (this.#phase === 'failed' && this.#before.hasQuorum !== 'yes' && cluster?.hasQuorum === 'yes')
+      this.#failure = `Not done: ${this.name}. The cluster had no quorum then.`;
     if (this.#phase === 'failed' || this.#phase === 'unknown')
       return { level: 'problem', text: this.#failure };
     const holds = this.action === 'lead' ? cluster?.leader === this.id : cluster?.epoch === this.#epoch && cluster.hasQuorum === 'yes';
     if (!holds)
       this.#phase = 'outdated';
-    if (this.#phase === 'outdated')
+    if (this.#phase === 'outdated' || !cluster)
       return undefined;
-    return { level: 'done', text: this.action === 'lead' ? `Node ${this.id} is the leader now.` : `Done: ${this.name}.` };
+    const led = [`Node ${this.id} is the leader now.`, ...otherLeadersOf(this.id, cluster)].join(' ');
+    return { level: 'done', text: this.action === 'lead' ? led : `Done: ${this.name}.` };
   }
 
   /**

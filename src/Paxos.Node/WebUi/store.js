@@ -1,5 +1,6 @@
 /** @import { ApiError, App } from './app.js' */
-import { bytesOf } from './values.js';
+import { may, mayAll } from './user.js';
+import { base64Of, bytesOf, encodePath } from './values.js';
 
 /**
  * A register as a node has reported it.
@@ -33,15 +34,65 @@ export async function readPage(app, kind, { prefix, after, limit }, signal) {
 }
 
 /**
- * Reads a register as the first one of its prefix, because the browser logs each 404 as an error.
+ * Reads a page of the names that have a prefix and that the visitor may read. A permission for one name allows no list with that name as its
+ * prefix, so the page then consists of that name and its folder.
+ * @param {App} app
+ * @param {string} kind
+ * @param {string} folder What permissions put before the list's names.
+ * @param {{ prefix: string, after?: string, limit: number }} range
+ * @param {AbortSignal} [signal]
+ */
+export async function readPermitted(app, kind, folder, range, signal) {
+  const { prefix, after } = range;
+  if (mayAll(app.user, 'read', folder + prefix) || !may(app.user, 'read', folder + prefix))
+    return readPage(app, kind, range, signal);
+  const [named, page] = await Promise.all([
+    after ? [] : readName(app, kind, prefix, signal),
+    readPage(app, kind, { ...range, prefix: `${prefix}/` }, signal),
+  ]);
+  return { ...page, items: [...named, ...page.items] };
+}
+
+/**
+ * Returns the item that a list has for one name, if any. This needs only the permission for that name.
+ * @param {App} app
+ * @param {string} kind
+ * @param {string} name
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<any[]>}
+ */
+async function readName(app, kind, name, signal) {
+  if (kind !== 'registers' && kind !== 'decisions')
+    return (await (await app.api(`/v1/${kind}?${new URLSearchParams({ name })}`, { signal })).json()).items;
+  try {
+    const response = await app.api(`/v1/${kind}/${encodePath(name)}`, { signal });
+    if (kind === 'decisions')
+      return [{ name, value: await response.text() }];
+    const [ttl, session] = ['Paxos-TTL', 'Paxos-Session'].map((header) => response.headers.get(header))
+      .map((text) => text === null ? undefined : Number(text));
+    return [{ key: name, version: versionOf(response), value: base64Of(new Uint8Array(await response.arrayBuffer())), ttl, session }];
+  } catch (error) {
+    // 410: the decision is retired.
+    if ([404, 410].includes(/** @type {ApiError} */ (error).status))
+      return [];
+    throw error;
+  }
+}
+
+/** @param {Response} response */
+export const versionOf = (response) => Number(response.headers.get('ETag')?.replaceAll(/\D/g, ''));
+
+/**
+ * Reads a register. If the visitor may, it is read as the first one of its prefix, because the browser logs each 404 as an error.
  * @param {App} app
  * @param {string} key
  * @param {AbortSignal} [signal]
  * @returns {Promise<Register>}
  */
 export async function readRegister(app, key, signal) {
-  /** @type {Item | undefined} */
-  const item = (await readPage(app, 'registers', { prefix: key, limit: 1 }, signal)).items[0];
+  /** @type {(Item | undefined)[]} */
+  const [item] = mayAll(app.user, 'read', key) ? (await readPage(app, 'registers', { prefix: key, limit: 1 }, signal)).items
+    : await readName(app, 'registers', key, signal);
   if (item?.key !== key)
     return absent(key);
   const expiresAt = item.ttl === undefined ? undefined : Date.now() + item.ttl * 1000;
@@ -55,9 +106,15 @@ export async function readRegister(app, key, signal) {
  */
 export function isResultOf({ version, bytes: stored, expiresAt, session }, { bytes, query }) {
   const sent = new URLSearchParams(query);
-  return version > 0 && stored.length === bytes.length && stored.every((byte, i) => byte === bytes[i])
+  return version > 0 && areEqual(stored, bytes)
     && sent.has('ttl') === (expiresAt !== undefined) && sent.get('session') === (session?.toString() ?? null);
 }
+
+/**
+ * @param {Uint8Array} one
+ * @param {Uint8Array} other
+ */
+export const areEqual = (one, other) => one.length === other.length && one.every((byte, i) => byte === other[i]);
 
 /**
  * Returns the time to live that keeps a deadline. It is at least a second, because a node refuses 0.

@@ -1,55 +1,76 @@
+/** @typedef {'read' | 'write' | 'admin'} Access */
+
 /**
- * The visitor, in a cluster that has users.
- * @typedef {object} User
- * @property {string} name
- * @property {string[]} prefixes The prefixes that the user may list, in order. `['']`: all keys.
- * @property {{ verb: string, prefixes: string[] }[]} rights The strongest first. Each lists only what no stronger one covers.
- * @property {string[]} admin The permissions to administer, as the node has sent them.
- * @property {boolean} isAdmin The user administers the whole cluster.
+ * The visitor, in a cluster that has users. For each access, it has the permissions that allow it and that no other one covers, in order.
+ * `''` covers all keys, `shop*` and `shop/` are prefixes, and `shop` covers the key `shop` and the prefix `shop/`.
+ * @typedef {{ name: string } & Record<Access, string[]>} User
  */
 
 /**
  * Returns the user in an answer of `/v1/caller`. Undefined: the cluster has no users.
- * @param {{ user?: { name: string, read: string[], write: string[], admin: string[] } | null }} caller
+ * @param {{ user?: User | null }} caller
  * @returns {User | undefined}
  */
 export function userOf({ user }) {
   if (!user)
     return undefined;
   const { name, read, write, admin } = user;
-  const rights = [
-    { verb: 'Administers', prefixes: prefixesOf(admin) },
-    { verb: 'May read and write', prefixes: prefixesOf(write, admin) },
-    { verb: 'May read', prefixes: prefixesOf(read, [...write, ...admin]) },
-  ].filter(({ prefixes }) => prefixes.length > 0);
-  return { name, prefixes: prefixesOf([...read, ...write, ...admin]), rights, admin, isAdmin: admin.includes('') };
+  return { name, read: widest([...read, ...write, ...admin]), write: widest([...write, ...admin]), admin: widest(admin) };
 }
 
 /**
+ * Returns true if the nodes allow the access to one key or name.
  * @param {User | undefined} user Undefined: the cluster has no users.
+ * @param {Access} access
  * @param {string} name A key, or the name of a lock after `lock/`.
  */
-export function mayAdminister(user, name) {
-  return !user || user.admin.some((permission) => permission === name || name.startsWith(prefixOf(permission)));
-}
+export const may = (user, access, name) => !user || user[access].some((permission) => covers(permission, name, false));
 
 /**
- * Returns the prefixes that no other one covers, in order.
- * @param {string[]} permissions
- * @param {string[]} [stronger]
+ * Returns true if the nodes allow the access to all keys or names with a prefix.
+ * @param {User | undefined} user
+ * @param {Access} access
+ * @param {string} prefix
  */
-function prefixesOf(permissions, stronger = []) {
-  const all = [...new Set(permissions.map(prefixOf))].sort();
-  return all.filter((prefix) => ![...all.filter((other) => other !== prefix), ...stronger.map(prefixOf)]
-    .some((other) => prefix.startsWith(other)));
+export const mayAll = (user, access, prefix) => !user || user[access].some((permission) => covers(permission, prefix, true));
+
+/**
+ * Returns the user's rights, the strongest first. Each lists only the permissions that no stronger right covers.
+ * @param {User} user
+ */
+export function rightsOf({ read, write, admin }) {
+  const beyond = (/** @type {string[]} */ own, /** @type {string[]} */ stronger) => own.filter((permission) => !stronger.includes(permission));
+  return [
+    { verb: 'Administers', permissions: admin },
+    { verb: 'May read and write', permissions: beyond(write, admin) },
+    { verb: 'May read', permissions: beyond(read, write) },
+  ].filter(({ permissions }) => permissions.length > 0);
 }
 
 /**
- * `shop*` is the prefix `shop`, and `shop` is the folder `shop/`.
+ * Returns true if a permission covers a name and the folder of that name.
  * @param {string} permission
  */
-function prefixOf(permission) {
-  if (permission.endsWith('*'))
-    return permission.slice(0, -1);
-  return permission === '' || permission.endsWith('/') ? permission : `${permission}/`;
+export const isName = (permission) => !/(^|[/*])$/.test(permission);
+
+/**
+ * Returns the text with which all keys of a permission begin.
+ * @param {string} permission
+ */
+export const stemOf = (permission) => permission.replace(/\*$/, '');
+
+/**
+ * The same rule as in the node's class Permission.
+ * @param {string} permission
+ * @param {string} name
+ * @param {boolean} isPrefix
+ */
+function covers(permission, name, isPrefix) {
+  return isName(permission) ? (name === permission && !isPrefix) || name.startsWith(`${permission}/`) : name.startsWith(stemOf(permission));
+}
+
+/** @param {string[]} permissions */
+function widest(permissions) {
+  const all = [...new Set(permissions)].sort();
+  return all.filter((one) => !all.some((other) => other !== one && covers(other, stemOf(one), !isName(one))));
 }

@@ -8,6 +8,9 @@ const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** @param {string} base64 */
 export const bytesOf = (base64) => Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
 
+/** @param {Uint8Array} bytes */
+export const base64Of = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+
 /**
  * @param {string} base64
  * @returns {Value}

@@ -1,7 +1,7 @@
 /** @import { App } from '../app.js' */
 /** @import { ClusterModel, Member } from '../model.js' */
 import { chart, format, sumOf } from '../chart.js';
-import { exileOf } from '../connection.js';
+import { exileOf, linksTo } from '../connection.js';
 import { h, svg, update } from '../dom.js';
 import { mergeEvents } from '../events.js';
 import { cutsOf, hearingProblemsOf, listOf, stateOf, summaryOf, unknownState } from '../model.js';
@@ -27,12 +27,13 @@ export function mount(root, app) {
 
 /** @param {App} app */
 function outageOf(app) {
-  const { outage, exile } = app.nodes;
+  const { headline, outage, exile, others } = app.nodes;
   if (!outage)
     return h('div', {}, h('h1', {}, title), h('p', {}, 'No node has answered yet.'));
   return h('div', { class: 'stack' },
-    h('div', { class: 'summary bad', role: 'status' }, h('h1', {}, unknownState), h('p', {}, outage)),
-    exile ? exileOf(app) : h('section', { class: 'panel' }, h('h2', {}, 'Events until then'), eventsOf(app)));
+    h('div', { class: `summary ${headline === unknownState ? 'bad' : 'warn'}`, role: 'status' },
+      h('h1', {}, headline), h('p', {}, outage, ...exile ? [] : linksTo(others, 'Try'))),
+    exile ? exileOf(app) : h('section', { class: 'panel' }, h('h2', {}, headline === unknownState ? 'Events until then' : 'Events'), eventsOf(app)));
 }
 
 /**

@@ -10,6 +10,9 @@ export const title = 'Data';
 
 const parts = { registers, decisions, locks, sessions, znodes };
 
+/** The address at which the visitor has left each part. It has the prefix and the page. @type {Map<string, string>} */
+const addresses = new Map();
+
 /**
  * Builds the view.
  * @param {HTMLElement} root
@@ -17,14 +20,21 @@ const parts = { registers, decisions, locks, sessions, znodes };
  * @returns {() => void} Ends the view.
  */
 export function mount(root, app) {
-  const links = Object.entries(parts).map(([name, part]) => h('a', { href: `#data/${name}` }, part.title));
+  const links = Object.values(parts).map((part) => h('a', {}, part.title));
   const content = h('div');
   root.append(h('h1', { class: 'unseen' }, title), h('nav', { class: 'parts', 'aria-label': title }, ...links), content);
   let end = () => {};
-  const show = () => {
+  let shown = '';
+  const show = (/** @type {HashChangeEvent | undefined} */ event) => {
+    if (event)
+      addresses.set(shown, new URL(event.oldURL).hash);
     const wanted = location.hash.split(/[/?]/)[1];
     const name = /** @type {keyof typeof parts} */ (Object.hasOwn(parts, wanted) ? wanted : 'registers');
-    links.forEach((link) => link.hash === `#data/${name}` ? link.setAttribute('aria-current', 'page') : link.removeAttribute('aria-current'));
+    addresses.delete(shown = name);
+    Object.keys(parts).forEach((part, i) => {
+      links[i].href = addresses.get(part) ?? `#data/${part}`;
+      links[i].ariaCurrent = part === name ? 'page' : null;
+    });
     end();
     content.replaceChildren();
     end = parts[name].mount(content, app);
@@ -33,7 +43,7 @@ export function mount(root, app) {
     links[Object.keys(parts).indexOf('znodes')].hidden = !app.nodes.status?.zooKeeper;
   });
   addEventListener('hashchange', show);
-  show();
+  show(undefined);
   return () => {
     removeEventListener('hashchange', show);
     stop();

@@ -3,7 +3,9 @@ import { ApiError } from '../app.js';
 import { h } from '../dom.js';
 import { protect } from '../drafts.js';
 import { failureOf } from '../store.js';
+import { may } from '../user.js';
 import { encodePath } from '../values.js';
+import { exactText } from './exact.js';
 import { listing } from './listing.js';
 
 export const title = 'Decisions';
@@ -27,18 +29,25 @@ export function mount(root, app) {
   const name = h('input', { id: 'decision', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono', oninput: reset });
   const answer = h('div', { role: 'status', class: 'answer' });
   const target = h('label', { for: 'proposal' });
-  const value = h('input', { id: 'proposal', required: true, autocomplete: 'off' });
+  const value = h('textarea', { id: 'proposal', required: true, rows: 3, spellcheck: 'false', class: 'mono' });
+  const text = exactText(value);
   const send = h('button', { class: 'primary' }, 'Propose');
-  const proposal = h('form', { class: 'inline', hidden: true, onsubmit: propose }, target, value, send);
+  const proposal = h('form', { class: 'proposal', hidden: true, onsubmit: propose }, target, value, send);
   const list = listing(app, 'decisions', {
     Value: (/** @type {{ name: string, value: string }} */ { value }) => value.length > maxShown ? `${value.slice(0, maxShown)}…` : value,
   });
 
-  /** The form for a proposal is visible only beside the name that was looked up. It keeps its text for the next name. */
+  /** A proposal can be sent only for the name that was looked up. Its text stays in sight for the next name. */
   function reset() {
     looking.abort();
     answer.replaceChildren();
-    proposal.hidden = true;
+    withdraw();
+  }
+
+  function withdraw() {
+    target.replaceChildren('Your unsent proposal. To propose it, look up a name that is not decided');
+    send.hidden = true;
+    proposal.hidden = value.value === '';
   }
 
   /** @param {Event} event */
@@ -58,15 +67,17 @@ export function mount(root, app) {
       }
       const time = new Date().toLocaleTimeString([], { hourCycle: 'h23' });
       answer.replaceChildren(h('p', {}, 'Nothing was decided for ', code(asked), ` at ${time}. A decision can never be changed.`));
+      if (!may(app.user, 'write', asked))
+        return;
       target.replaceChildren('Your proposal for ', code(asked));
-      proposal.hidden = false;
+      proposal.hidden = send.hidden = false;
     }
   }
 
   /** @param {Event} event */
   async function propose(event) {
     event.preventDefault();
-    const [asked, mine] = [name.value, value.value];
+    const [asked, mine] = [name.value, text.read()];
     send.disabled = value.readOnly = true;
     try {
       const response = await app.api(pathOf(asked), { method: 'POST', body: mine });
@@ -75,8 +86,9 @@ export function mount(root, app) {
         ? [h('p', {}, 'Your value is decided for ', code(asked), ':'), decided]
         : [h('p', {}, 'Another proposal was first. This value is decided for ', code(asked), ':'), decided,
           h('p', {}, 'Your proposal was:'), h('pre', {}, mine)]);
-      value.value = '';
-      proposal.hidden ||= name.value === asked;
+      text.load('');
+      if (name.value === asked || send.hidden)
+        withdraw();
       list.refresh();
     } catch (error) {
       answer.replaceChildren(h('p', { class: 'problem' }, code(asked), ': ', failureOf(error, 'Not proposed.')));

@@ -2,19 +2,21 @@
 /** @import { Register } from '../store.js' */
 import { h } from '../dom.js';
 import { mayLeave, protect } from '../drafts.js';
-import { editable, withEdits } from '../edits.js';
-import { absent, failureOf, isResultOf, mayHaveHappened, once, readRegister } from '../store.js';
+import { editable } from '../edits.js';
+import { avoidPointer } from '../gestures.js';
+import { absent, failureOf, isResultOf, mayHaveHappened, once, readRegister, versionOf } from '../store.js';
+import { may } from '../user.js';
 import { encodePath, textOf } from '../values.js';
+import { conflictOf } from './conflict.js';
+import { exactText } from './exact.js';
 import { lifetimeFields } from './lifetime.js';
 import { live } from './live.js';
 
-const maxShown = 500;
-
-/** @typedef {{ bytes: Uint8Array<ArrayBuffer>, query: string, saved: (version: number) => string }} Save */
+/** @typedef {{ bytes: Uint8Array<ArrayBuffer>, query: string, isKept: boolean, saved: (version: number) => string }} Save */
 
 /**
- * Creates the form that writes and deletes one register. A write sends what the fields show, and succeeds only if the register still has
- * the version that the visitor has seen. No answer of a node changes the key or the value in the fields.
+ * Creates the form that writes and deletes one register. A field that the visitor has not changed follows the stored register, and no answer
+ * of a node changes any other field. A write sends what the fields show, and succeeds only for the version that the visitor has seen.
  * @param {App} app
  * @param {Register} register
  * @param {object} owner
@@ -26,11 +28,11 @@ export function editor(app, register, { written, restart, closed }) {
   /** The register that a write replaces. */
   let base = register;
 
-  /** The fields keep the line ends and the byte order mark of this text. Null: the value is not text. */
-  const original = textOf(register.bytes);
+  /** The stored value if it is not text, and the field stands for it. @type {Uint8Array<ArrayBuffer> | undefined} */
+  let binary;
 
   /** What the fields held when they were last loaded or saved. @type {{ key: string, value?: string }} */
-  let saved = { key: register.key, value: editable(original ?? '') };
+  let saved = { key: register.key, value: '' };
 
   /** The saves whose outcome is unknown. At most one of them can replace the base. @type {Save[]} */
   let unconfirmed = [];
@@ -44,41 +46,71 @@ export function editor(app, register, { written, restart, closed }) {
     readonly: base.version > 0, onkeydown: moveToValue, oninput: () => {
       current.end();
       rebase(absent(key.value));
+      follow(base);
     } });
-  const value = h('textarea', { id: 'value', rows: 8, spellcheck: 'false', class: 'mono', disabled: original === null }, saved.value);
-  const lifetime = lifetimeFields(register);
+  const value = h('textarea', { id: 'value', rows: 8, spellcheck: 'false', class: 'mono' });
+  const text = exactText(value);
+  const notText = h('p', {}, 'This value is not text, so the page cannot edit it. Saving keeps its bytes.');
+  const lifetime = lifetimeFields();
+  const store = h('button', { class: 'primary' }, 'Save');
   const remove = h('button', { type: 'button', class: 'danger', onclick: confirmDelete }, 'Delete');
   const [news, conflict, age] = [h('div', { role: 'status' }), h('div', { role: 'status' }), h('p', { class: 'muted' })];
+  const limit = h('p', { class: 'muted' });
+  // The texts that come and go stand below the buttons, so that they move no button.
   const form = h('form', { class: 'panel editor', onsubmit: put, oninput: () => news.querySelector('.saved')?.remove() },
-    heading, age,
+    heading,
     h('label', { for: 'key' }, 'Key'), key,
-    h('label', { for: 'value' }, 'Value'), value,
-    original === null && h('p', {}, 'This value is not text, so the page cannot edit it. Saving keeps its bytes.'),
+    h('label', { for: 'value' }, 'Value'), value, notText,
     ...lifetime.elements,
-    news, conflict,
-    h('div', { class: 'inline' },
-      h('button', { class: 'primary' }, 'Save'), remove, h('button', { type: 'button', onclick: close }, 'Close')));
+    h('div', { class: 'inline' }, store, remove, h('button', { type: 'button', onclick: close }, 'Close')),
+    limit, age, news, conflict);
 
   const current = live((signal) => readRegister(app, base.key, signal), (fact) => {
     age.textContent = fact.line();
-    const now = fact.current;
     // The visitor's own write must not look like that of somebody else.
-    if (now && !isWriting) {
-      const mine = unconfirmed.find((save) => isResultOf(now, save));
-      if (now.version === base.version) {
-        lifetime.follow(now);
-        withdraw();
-      } else if (mine) {
-        news.replaceChildren(h('p', { class: 'saved' }, mine.saved(now.version)));
-      } else if (now.version !== offered) {
-        offer(now);
-      }
-    }
+    if (fact.current && !isWriting)
+      compare(fact.current);
     lifetime.show();
+    describe();
   });
   const isUnsaved = () => value.value !== saved.value || (!key.readOnly && key.value !== saved.key) || lifetime.isUnsaved();
   const release = protect(() => isWriting ? `The write of "${base.key}" has no answer yet.`
     : isUnsaved() ? `Your changes to "${base.key}" are not saved.` : undefined);
+
+  /** @param {Register} now */
+  function compare(now) {
+    const mine = unconfirmed.find((save) => isResultOf(now, save));
+    if (now.version === base.version) {
+      // The stored deadline is newer than that of a register which the form has saved.
+      base = now;
+      lifetime.follow(now, true);
+      withdraw();
+    } else if (mine) {
+      news.replaceChildren(h('p', { class: 'saved' }, mine.saved(now.version)));
+    } else if (now.version > 0 && base.version > 0 && !isUnsaved() && unconfirmed.length === 0) {
+      follow(now);
+      rebase(now);
+      news.replaceChildren(h('p', { class: 'saved' }, `Somebody has written version ${now.version}, which you see now.`));
+    } else if (now.version !== offered) {
+      offer(now);
+    }
+  }
+
+  /**
+   * Shows a register in the fields that the visitor has not changed.
+   * @param {Register} now
+   */
+  function follow(now) {
+    lifetime.follow(now, false);
+    // If the register is gone, the form has the only copy of its value.
+    if (value.value !== saved.value || (now.version === 0 && key.readOnly))
+      return;
+    const stored = textOf(now.bytes);
+    binary = stored === null ? now.bytes : undefined;
+    text.load(stored ?? '');
+    saved = { ...saved, value: value.value };
+    describe();
+  }
 
   /** @param {Register} next */
   function rebase(next) {
@@ -86,15 +118,23 @@ export function editor(app, register, { written, restart, closed }) {
     unconfirmed = [];
     age.textContent = '';
     news.replaceChildren();
-    describe(false);
     withdraw();
   }
 
-  /** @param {boolean} isGone */
-  function describe(isGone) {
-    heading.replaceChildren(...base.version === 0 ? ['New register']
-      : ['Register ', h('code', { class: 'exact' }, base.key), isGone ? ' is gone' : `, version ${base.version}`]);
-    remove.hidden = base.version === 0 || isGone;
+  function describe() {
+    const [isGone, mayWrite] = [offered === 0, may(app.user, 'write', base.key)];
+    const wanted = base.version === 0 ? ['New register']
+      : ['Register ', h('code', { class: 'exact' }, base.key), isGone ? ' is gone' : `, version ${base.version}`];
+    // Replacing the same text would end the visitor's selection.
+    if (heading.textContent !== h('h2', {}, ...wanted).textContent)
+      heading.replaceChildren(...wanted);
+    remove.hidden = base.version === 0 || isGone || !mayWrite;
+    store.hidden = store.disabled = !mayWrite && base.key !== '';
+    limit.textContent = store.hidden ? `You have no permission to write "${base.key}".` : '';
+    value.readOnly = key.readOnly && !mayWrite && !isUnsaved();
+    lifetime.setReadOnly(value.readOnly);
+    value.disabled = binary !== undefined;
+    notText.hidden = !value.disabled;
   }
 
   /** @param {KeyboardEvent} event */
@@ -109,31 +149,35 @@ export function editor(app, register, { written, restart, closed }) {
   function put(event) {
     event.preventDefault();
     const sent = { key: base.key, value: value.value };
-    const bytes = original === null ? register.bytes : new TextEncoder().encode(withEdits(original, sent.value));
+    const bytes = binary ?? new TextEncoder().encode(text.read());
     const ending = lifetime.toWrite();
     /** @type {Save} */
-    const save = { bytes, query: ending.query, saved(version) {
+    const save = { bytes, query: ending.query, isKept: ending.isKept && base.version > 0, saved(version) {
       saved = sent;
       // The visitor has typed another key meanwhile, so the form holds a new register.
-      if (base.key !== sent.key)
+      if (base.key !== sent.key) {
+        saved = { key: sent.key };
         return `Saved "${sent.key}" as version ${version}.`;
+      }
       ending.saved();
       key.readOnly = true;
-      rebase({ key: sent.key, version, bytes });
+      rebase({ ...base, version, bytes });
       return isUnsaved() ? `Version ${version} is saved, but not what you have typed since.` : `Saved as version ${version}.`;
     } };
-    write(save, (response) => save.saved(Number(response.headers.get('ETag')?.replaceAll(/\D/g, ''))));
+    write(save, (response) => save.saved(versionOf(response)));
   }
 
   function confirmDelete() {
     if (!confirm(`Delete the register "${base.key}"?${isUnsaved() ? ' Your unsaved changes are lost too.' : ''}`))
       return;
-    const [name, text] = [base.key, value.value];
+    const [name, typed] = [base.key, value.value];
     write(undefined, () => {
-      if (base.key === name && value.value === text)
+      if (base.key === name && value.value === typed) {
         end();
-      else
+      } else {
         rebase(absent(base.key));
+        follow(base);
+      }
       return 'Deleted.';
     });
   }
@@ -146,7 +190,7 @@ export function editor(app, register, { written, restart, closed }) {
     if (isWriting)
       return;
     const { key: name, version } = base;
-    const [method, query, body] = save ? ['PUT', save.query, save.bytes] : ['DELETE', ''];
+    const [method, query, body] = save ? ['PUT', save.isKept ? 'keep-lifetime=true' : save.query, save.bytes] : ['DELETE', ''];
     const headers = { ...once(), ...version ? { 'If-Match': `"${version}"` } : { 'If-None-Match': '*' } };
     const nothing = save ? 'Not saved.' : 'Not deleted.';
     let [outcome, mayExist] = [h('p', { class: 'problem' }), false];
@@ -175,32 +219,31 @@ export function editor(app, register, { written, restart, closed }) {
   }
 
   /**
-   * Lets the visitor choose between the value in the form and the stored one.
+   * Lets the visitor choose between the changes in the form and the stored register.
    * @param {Register} now
    */
   function offer(now) {
     offered = now.version;
-    const text = textOf(now.bytes);
-    describe(now.version === 0);
-    if (now.version === 0)
-      lifetime.rewind();
+    follow(now);
+    describe();
     news.querySelector('.saved')?.remove();
-    conflict.replaceChildren(
-      h('p', { class: 'problem' }, now.version === 0 ? 'The register was deleted, or has expired.'
-        : `${base.version ? 'Somebody has changed it.' : 'This key is taken.'} It has version ${now.version} now.`),
-      text !== null && now.version > 0 ? h('pre', {}, text.slice(0, maxShown)) : '',
-      text !== null && text.length > maxShown ? h('p', { class: 'muted' }, `… and ${text.length - maxShown} more characters`) : '',
-      h('div', { class: 'inline' },
-        h('button', { type: 'button', onclick: () => restart(current.fact.last ?? now) },
-          now.version ? 'Discard mine and take this one' : 'Discard my text'),
-        h('button', { type: 'button', onclick: () => keepMine(now) }, 'Keep mine')));
+    const discard = h('button', { type: 'button', onclick: () => discardMine(now) },
+      now.version ? 'Discard mine and take this one' : 'Discard my text');
+    const keep = h('button', { type: 'button', onclick: () => keepMine(now) }, 'Keep mine');
+    conflict.replaceChildren(...conflictOf(base, now), store.hidden ? '' : h('div', { class: 'inline' }, keep, discard));
+    avoidPointer(discard);
   }
 
   function withdraw() {
-    if (offered !== undefined)
-      describe(false);
     offered = undefined;
     conflict.replaceChildren();
+    describe();
+  }
+
+  /** @param {Register} now */
+  function discardMine(now) {
+    if (confirm(`Discard the text in the form for "${base.key}"? It is not stored anywhere.`))
+      restart(current.fact.last ?? now);
   }
 
   /**
@@ -208,11 +251,13 @@ export function editor(app, register, { written, restart, closed }) {
    * @param {Register} now
    */
   function keepMine(now) {
+    const stored = now.version === 0 ? null : textOf(now.bytes);
+    if (now.version === 0 || value.value !== saved.value)
+      saved = { key: saved.key, value: stored === null ? undefined : editable(stored) };
     rebase(now);
-    lifetime.detach();
-    // The form has the only copy of this value.
-    saved = { key: saved.key };
-    news.replaceChildren(`Your value is still here. Save it to ${now.version ? 'replace the stored one' : 'create the register again'}.`);
+    news.replaceChildren(now.version ? 'Your changes are still here. Save them to replace the stored register.'
+      : 'Your text is still here. Check its time to live, and save it to create the register again.');
+    store.focus();
   }
 
   function close() {
@@ -228,6 +273,7 @@ export function editor(app, register, { written, restart, closed }) {
     form.remove();
   }
 
+  follow(register);
   rebase(register);
   if (register.version > 0)
     current.begin();

@@ -1,14 +1,17 @@
 /** @import { App } from '../app.js' */
 /** @import { Lesson } from './learn/lessons.js' */
-/** @import { Animation, Message, Picture, Place } from './learn/run.js' */
+/** @import { Message, Picture, Place, Run } from './learn/run.js' */
 import { setAddress } from '../address.js';
 import { ApiError } from '../app.js';
 import { h } from '../dom.js';
+import { setEnabled } from '../gestures.js';
+import { poll } from '../knowledge.js';
 import { actionsOnConnection, actionsOnMessage, actionsOnNode, valueForm } from './learn/actions.js';
 import { drawChart } from './learn/chart.js';
 import { byTopic, playgrounds } from './learn/lessons.js';
 import { Player } from './learn/player.js';
-import { introductionOf, parsePlace, Run, textUntil, together, withoutIdleEnd, writePlace } from './learn/run.js';
+import { introductionOf, parsePlace, textUntil, together, writePlace } from './learn/run.js';
+import { Scenarios } from './learn/scenarios.js';
 import { Stage } from './learn/stage.js';
 import { buttonIcon, sentence, valueChip } from './learn/words.js';
 
@@ -18,7 +21,7 @@ export const title = 'Learn';
 const protocolNames = { paxos: 'Multi-Paxos', raft: 'Raft', both: 'both, side by side' };
 
 /** The steps that the server plays in advance after an action of the visitor. */
-const ahead = '\nwait'.repeat(12);
+const ahead = Array.from({ length: 12 }, () => 'wait');
 
 /**
  * Builds the view.
@@ -41,13 +44,16 @@ class Learn {
   /** @type {Place} */
   #place = { name: '', mode: '', at: 0, own: [] };
 
-  /** The scenario up to the moment at which the visitor has changed the run. Undefined: the run is as in the lesson. @type {string | undefined} */
-  #branch;
+  /** The runs of the lesson, without the visitor's actions. @type {Run[]} */
+  #lesson = [];
+
+  /** False until the view shows what its address names. It tries again while no node answers. */
+  #isLoaded = false;
 
   /** @type {Player | undefined} */
   #player;
 
-  /** @type {{ message?: Message, node?: Picture }} */
+  /** stage: the index of the run that has the message. @type {{ stage?: number, message?: Message, node?: Picture }} */
   #selected = {};
 
   /** Counts the requests for another run, so that a slow answer does not replace a later one. */
@@ -85,6 +91,7 @@ class Learn {
    */
   constructor(root, app) {
     this.app = app;
+    this.scenarios = new Scenarios(app, this.#ended.signal);
     root.append(
       h('header', {}, this.#title, h('div', { class: 'lessons' }, this.#start, this.#protocolLabel, h('label', {}, 'Lesson ', this.#lessons))),
       this.#problem,
@@ -94,19 +101,22 @@ class Learn {
         h('p', {}, 'Save it, and play it with ', h('code', {}, 'paxos scenario FILE'), '.'),
         this.#file));
     document.addEventListener('keydown', (event) => this.#onKey(event), { signal: this.#ended.signal });
-    addEventListener('hashchange', () => this.#followHash(), { signal: this.#ended.signal });
+    addEventListener('hashchange', () => this.#load(), { signal: this.#ended.signal });
   }
 
-  async begin() {
-    try {
-      const { items } = await (await this.app.api('/v1/scenarios', { signal: this.#ended.signal })).json();
-      this.#items = [...playgrounds, ...items];
-      this.#lessons.append(...byTopic(items).map(([label, lessons]) =>
-        h('optgroup', { label }, ...lessons.map(({ name, title }) => h('option', { value: name }, title)))));
-      await this.#followHash();
-    } catch (error) {
-      this.#fail(error);
-    }
+  begin() {
+    let wasAnswered = true;
+    const stops = [
+      poll(() => this.#isLoaded || this.#load()),
+      this.app.nodes.follow(() => {
+        const isAnswered = this.app.nodes.status !== undefined;
+        // The problem belongs to an outage that is over.
+        if (isAnswered && !wasAnswered && this.#problem.dataset.status === '0')
+          this.#problem.textContent = '';
+        wasAnswered = isAnswered;
+      }),
+    ];
+    this.#ended.signal.addEventListener('abort', () => stops.forEach((stop) => stop()));
   }
 
   end() {
@@ -114,9 +124,34 @@ class Learn {
     this.#player?.end();
   }
 
+  /** True if the run does not end with a lesson, but goes on for as long as the visitor wants. */
+  get #isOwn() {
+    return this.#place.own.length > 0 || this.#isPlayground;
+  }
+
+  get #isPlayground() {
+    return playgrounds.some(({ name }) => name === this.#place.name);
+  }
+
+  async #load() {
+    this.#isLoaded = true;
+    try {
+      if (this.#lessons.length === 0) {
+        const { items } = await (await this.app.api('/v1/scenarios', { signal: this.#ended.signal })).json();
+        this.#items = [...playgrounds, ...items];
+        this.#lessons.replaceChildren(...byTopic(items).map(([label, lessons]) =>
+          h('optgroup', { label }, ...lessons.map(({ name, title }) => h('option', { value: name }, title)))));
+      }
+      await this.#followHash();
+    } catch (error) {
+      this.#isLoaded = false;
+      this.#fail(error);
+    }
+  }
+
   /** If the address is damaged, as much of it is shown as can be played. */
   async #followHash() {
-    if (!location.hash.startsWith('#learn') || this.#lessons.length === 0)
+    if (!location.hash.startsWith('#learn'))
       return;
     const first = this.#lessons.options[0].value;
     const { isDamaged, ...place } = parsePlace(location.hash);
@@ -126,12 +161,12 @@ class Learn {
     for (const attempt of attempts) {
       try {
         await this.#enter(attempt);
-        if (isDamaged || attempt !== attempts[0])
+        if (isDamaged || attempt !== attempts[0] || (place.shown ?? 0) > (this.#player?.last ?? 0))
           this.#fail('This link is incomplete or damaged. You see only the part of it that can be played.');
         return;
       } catch (error) {
         if (!(error instanceof ApiError && [400, 404].includes(error.status)))
-          return this.#fail(error);
+          throw error;
       }
     }
   }
@@ -143,7 +178,7 @@ class Learn {
 
   /** @param {Partial<Place>} place */
   #open(place) {
-    this.#enter(place).catch((error) => {
+    this.#enter(place, 'pushState').catch((error) => {
       this.#showChoice();
       this.#fail(error);
     });
@@ -152,21 +187,22 @@ class Learn {
   /**
    * Shows another run. If that fails, the current one stays.
    * @param {Partial<Place>} wanted
+   * @param {'replaceState' | 'pushState'} [how] pushState: Back returns to the current run.
    */
-  async #enter({ name = '', mode = '', at = 0, own = [], shown = Infinity }) {
+  async #enter({ name = '', mode = '', at = 0, own = [], shown = Infinity }, how = 'replaceState') {
     const request = ++this.#request;
     const playground = playgrounds.find((item) => item.name === name);
-    const place = { name, mode: mode || (playground?.protocols[0] ?? ''), at, own };
-    const lesson = playground ? await this.#play(playground.text, place) : await this.#load(place);
-    const moments = together(lesson);
-    const branch = textUntil(lesson, moments[Math.min(at, moments.length - 1)]);
-    const runs = own.length > 0 ? await this.#play([branch, ...own].join('\n'), place) : lesson;
+    mode ||= playground?.protocols[0] ?? '';
+    const lesson = await this.scenarios.lesson(name, mode);
+    at = Math.min(at, together(lesson).length - 1);
+    const runs = own.length > 0 ? await this.scenarios.branch(lesson, mode, at, own) : lesson;
     if (request !== this.#request)
       return;
-    [this.#place, this.#branch] = [place, playground || own.length > 0 ? branch : undefined];
+    [this.#place, this.#lesson, this.#isLoaded] = [{ name, mode, at, own }, lesson, true];
+    setAddress(writePlace(this.#place), how);
     this.#title.textContent = playground?.title ?? lesson[0].animation.title;
     this.#showChoice();
-    this.#show(runs, () => own.length > 0 ? shown : at);
+    this.#show(runs, own.length > 0 ? shown : at);
   }
 
   #showChoice() {
@@ -178,48 +214,20 @@ class Learn {
     this.#protocolLabel.hidden = (lesson?.protocols.length ?? 0) < 2;
   }
 
-  /** @param {Place} place */
-  #load({ name, mode }) {
-    return this.#get(mode, `/v1/scenarios/${encodeURIComponent(name)}`);
-  }
-
-  /**
-   * Lets the server play a scenario.
-   * @param {string} text
-   */
-  #play(text, { mode } = this.#place) {
-    return this.#get(mode, '/v1/scenarios', { method: 'POST', body: text });
-  }
-
-  /**
-   * Returns each run that is visible in this mode.
-   * @param {string} mode
-   * @param {string} path
-   * @param {RequestInit} [options]
-   */
-  #get(mode, path, options) {
-    const protocols = mode === 'both' ? ['paxos', 'raft'] : [mode];
-    const queries = mode === 'what-if' ? ['?what-if=true'] : protocols.map((name) => name && `?protocol=${encodeURIComponent(name)}`);
-    return Promise.all(queries.map(async (query) => {
-      const response = await this.app.api(path + query, { ...options, signal: this.#ended.signal });
-      return new Run(withoutIdleEnd(/** @type {Animation} */ (await response.json())));
-    }));
-  }
-
   /**
    * @param {Run[]} runs
-   * @param {(player: Player) => number} moment Returns the moment that is shown first.
+   * @param {number} moment The moment that is shown first.
    */
   #show(runs, moment) {
     this.#player?.end();
     this.#problem.textContent = '';
     this.#selected = {};
-    const stages = runs.map((run) => new Stage(run, (what) => this.#select(what)));
+    const stages = runs.map((run, stage) => new Stage(run, (what) => this.#select({ ...what, stage })));
     this.#columns.classList.toggle('both', runs.length > 1);
     this.#theatre.replaceChildren(...stages.map((stage) => h('div', {}, this.#heading(stage.run), h('p', { class: 'verdict' }), stage.root)));
     this.#player = new Player(stages, () => this.#update(), () => this.#getMore());
     this.#player.speed = Number(this.#speed.value);
-    this.#player.seek(moment(this.#player));
+    this.#player.seek(moment);
   }
 
   /** With two runs, each part of the page says to which one it belongs. @param {Run} run */
@@ -239,8 +247,8 @@ class Learn {
         : ['Chosen: ', valueChip(chosen.value), '. A majority has accepted it at the same ballot.']);
     });
     this.#toggle.textContent = player.isPlaying ? 'Pause' : 'Play';
-    this.#back.disabled = this.#first.disabled = player.at === 0;
-    this.#next.disabled = player.at === player.last && this.#branch === undefined;
+    [this.#back, this.#first].forEach((button) => setEnabled(button, player.at > 0));
+    setEnabled(this.#next, player.at < player.last || this.#isOwn);
     this.#position.max = String(player.last);
     this.#position.value = String(player.at);
     const width = Math.max(200, (this.#chart.clientWidth - 50) / runs.length - (runs.length - 1) * 16);
@@ -251,12 +259,10 @@ class Learn {
       h('div', { class: 'scroll' }, drawChart(run, frames[i], width, (frame) => player.seek(player.momentOf(i, frame)))))));
     this.#chart.querySelectorAll('.scroll').forEach((part) => part.scrollTop = part.scrollHeight);
     this.#showPart();
-    this.#file.textContent = textUntil(runs, frames);
+    this.#file.textContent = runs.map((run, i) =>
+      `${runs.length > 1 ? `# The file for --protocol ${run.animation.protocol}\n` : ''}${textUntil(run, frames[i])}`).join('\n\n');
     // The address has the whole run, wherever the player is.
-    const whole = textUntil(runs, runs.map((run) => run.last));
-    const own = this.#branch !== undefined && whole.startsWith(`${this.#branch}\n`) ? whole.slice(this.#branch.length + 1).split('\n') : [];
-    const place = own.length > 0 ? { ...this.#place, own, shown: player.at } : { ...this.#place, own, at: player.at };
-    setAddress(writePlace(place));
+    setAddress(writePlace({ ...this.#place, ...this.#place.own.length > 0 ? { shown: player.at } : { at: player.at } }));
   }
 
   /**
@@ -264,12 +270,13 @@ class Learn {
    * @param {number} at
    */
   #tell(run, at) {
-    const { comments, sentences, broken } = run.frames[at];
+    const [{ comments, sentences, broken }, { result }] = [run.frames[at], run.animation];
     // Before the first step, the reader wants to know what the lesson is about.
-    const texts = at > 0 ? sentences : [...introductionOf(run.animation), ...this.#branch === undefined ? [] : sentences];
+    const texts = at > 0 ? sentences : [...introductionOf(run.animation), ...this.#isOwn ? sentences : []];
     return [
       comments.length > 0 && h('p', { class: 'comment' }, comments.join(' ')),
       ...texts.map((text) => sentence(run, text)),
+      at === run.last && result && this.#place.own.length > 0 && !this.#player?.isPlaying && sentence(run, result),
       broken && h('p', { class: 'problem' }, `This breaks the promise of Paxos: ${broken}.`),
     ];
   }
@@ -277,9 +284,11 @@ class Learn {
   /** At the end of a lesson, there is something to do next. */
   #ending() {
     const player = /** @type {Player} */ (this.#player);
-    if (this.#branch !== undefined || player.at < player.last)
+    const { name, mode, at, own } = this.#place;
+    if (own.length > 0 && player.at > at && !this.#isPlayground)
+      return [h('p', { class: 'comment' }, 'This is your own run, so the rest of the lesson is not played.')];
+    if (this.#isOwn || player.at < player.last)
       return [];
-    const { name, mode } = this.#place;
     const hasWhatIf = mode === '' && this.#items.some((item) => item.name === name && item.hasWhatIf);
     return [h('p', { class: 'ending' },
       hasWhatIf && h('button', { class: 'primary', onclick: () => this.#open({ name, mode: 'what-if' }) }, 'What if it did not?'),
@@ -287,12 +296,15 @@ class Learn {
       h('button', { onclick: () => this.#openNext() }, 'Next lesson'))];
   }
 
-  /** @param {{ message?: Message, node?: Picture }} what */
+  /** @param {{ stage?: number, message?: Message, node?: Picture }} what */
   #select(what) {
     const player = /** @type {Player} */ (this.#player);
-    player.pause();
+    if (what.message)
+      player.stopAtMessage(what.stage ?? 0, what.message.id);
+    else
+      player.seek(player.at);
     this.#selected = what;
-    player.stages.forEach((stage) => stage.select(what.node?.id ?? String(what.message?.id ?? '')));
+    player.stages.forEach((stage, i) => stage.select(what.node?.id ?? String(i === what.stage ? what.message?.id : '')));
     this.#showPart();
     if (what.node || what.message)
       this.#part.querySelector('button')?.focus({ preventScroll: true });
@@ -303,10 +315,11 @@ class Learn {
     const { runs, frames } = /** @type {Player} */ (this.#player);
     const scenes = runs.map((run, i) => run.scenes[frames[i]]);
     const { animation } = runs[0];
-    const node = scenes[0].nodes.get(this.#selected.node?.id ?? '');
-    const message = scenes.map((scene) => scene.inFlight.get(this.#selected.message?.id ?? 0)).find((found) => found && found === this.#selected.message);
+    const { stage = 0 } = this.#selected;
+    const { nodes, inFlight } = scenes[stage];
+    const [node, message] = [nodes.get(this.#selected.node?.id ?? ''), inFlight.get(this.#selected.message?.id ?? 0)];
     const actions = message && runs.length > 1 ? actionsOnConnection(message)
-      : message ? actionsOnMessage(message, runs[0].frames[frames[0]].delayed.includes(message.id))
+      : message ? actionsOnMessage(message, [...inFlight.values()], runs[0].frames[frames[0]].delayed.includes(message.id))
       : node ? actionsOnNode(node, animation) : [];
     const typed = this.#part.querySelector('input')?.value;
     this.#part.hidden = this.#place.mode === 'what-if';
@@ -318,8 +331,8 @@ class Learn {
         node?.isUp && valueForm(node, animation, (line) => this.#act(line), typed),
         ...actions.map((action) => h('button', { onclick: () => this.#act(action.line) }, action.text)),
         actions.length > 0 && h('button', { onclick: () => this.#select({}) }, 'Close'),
-        this.#branch !== undefined && this.#place.own.length > 0
-          && h('button', { onclick: () => this.#open({ ...this.#place, own: [] }) }, 'Back to the lesson')));
+        this.#place.own.length > 0
+          && h('button', { onclick: () => this.#open({ ...this.#place, own: [] }) }, this.#isPlayground ? 'Start again' : 'Back to the lesson')));
   }
 
   /**
@@ -327,16 +340,16 @@ class Learn {
    * @param {string} line
    */
   async #act(line) {
-    const { runs, frames, at } = /** @type {Player} */ (this.#player);
-    const before = textUntil(runs, frames);
+    const { at: now } = /** @type {Player} */ (this.#player);
+    const { mode, own } = this.#place;
+    const at = own.length > 0 ? Math.min(this.#place.at, now) : now;
     const request = ++this.#request;
     try {
-      const changed = await this.#play(`${before}\n${line}${ahead}`);
+      const runs = await this.scenarios.branch(this.#lesson, mode, at, [...own.slice(0, now - at), line, ...ahead]);
       if (request !== this.#request)
         return;
-      if (this.#branch === undefined || !before.startsWith(this.#branch))
-        [this.#branch, this.#place] = [before, { ...this.#place, at, own: [line] }];
-      this.#show(changed, (player) => player.momentAfter(before));
+      this.#place = { ...this.#place, at, own: this.#ownLinesOf(runs, at) };
+      this.#show(runs, now);
       await this.#player?.play();
     } catch (error) {
       this.#fail(error);
@@ -345,15 +358,29 @@ class Learn {
 
   /** Only the visitor's own run goes on after its end. */
   async #getMore() {
-    const player = /** @type {Player} */ (this.#player);
-    if (this.#branch === undefined)
+    const [player, { mode, at, own }] = [/** @type {Player} */ (this.#player), this.#place];
+    if (!this.#isOwn)
       return false;
-    const longer = await this.#play(textUntil(player.runs, player.frames) + ahead);
+    const longer = await this.scenarios.branch(this.#lesson, mode, at, [...own, ...ahead]);
+    if (player !== this.#player)
+      return false;
     this.#problem.textContent = '';
     if (longer.every((run, i) => run.last <= player.runs[i].last))
       return false;
+    this.#place = { ...this.#place, own: this.#ownLinesOf(longer, at) };
     player.extend(longer);
     return true;
+  }
+
+  /**
+   * Returns one line for each moment after the visitor has left the lesson.
+   * @param {Run[]} runs
+   * @param {number} at The last moment of the lesson.
+   */
+  #ownLinesOf(runs, at) {
+    const frames = together(this.#lesson)[at];
+    const lines = runs.map((run, i) => run.frames.slice(frames[i] + 1).map(({ line }) => line));
+    return lines.reduce((longest, each) => each.length > longest.length ? each : longest);
   }
 
   #playOrPause() {
@@ -391,6 +418,7 @@ class Learn {
     if (this.#ended.signal.aborted)
       return;
     this.#problem.textContent = error instanceof Error ? error.message : String(error);
+    this.#problem.dataset.status = error instanceof ApiError ? String(error.status) : '';
     this.#problem.scrollIntoView({ block: 'nearest' });
   }
 }

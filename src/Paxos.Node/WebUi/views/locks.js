@@ -1,7 +1,7 @@
 /** @import { App } from '../app.js' */
 import { h } from '../dom.js';
 import { failureOf } from '../store.js';
-import { mayAdminister } from '../user.js';
+import { may } from '../user.js';
 import { listing } from './listing.js';
 
 export const title = 'Locks';
@@ -26,7 +26,7 @@ export function mount(root, app) {
 
   /** @param {string} kind */
   const action = (kind) => (/** @type {Lease} */ { name, holder, token }) =>
-    holder === null || !mayAdminister(app.user, `${kind}/${name}`) ? '' : h('button', {
+    holder === null || !may(app.user, 'admin', `${kind}/${name}`) ? '' : h('button', {
       class: 'danger', 'aria-label': `End ${kind} ${name}`,
       'data-kind': kind, 'data-lease': name, 'data-token': token, 'data-holder': holder,
     }, 'End');

@@ -4,8 +4,10 @@ import { commandOf, effectOf, freeIdOf, joinCommandOf, refusalOf } from '../chan
 import { exileOf } from '../connection.js';
 import { h, update } from '../dom.js';
 import { protect } from '../drafts.js';
+import { avoidPointer } from '../gestures.js';
 import { stateOf, summaryOf, unknownState } from '../model.js';
-import { Operation, names } from '../operation.js';
+import { Operation, nameOf, names } from '../operation.js';
+import { mayAll } from '../user.js';
 import { healingPanel } from './healing.js';
 
 export const title = 'Operate';
@@ -50,7 +52,7 @@ export function mount(root, app) {
 
   /** Says why this page cannot change the cluster at all. */
   function obstacle() {
-    if (app.user && !app.user.isAdmin)
+    if (app.user && !mayAll(app.user, 'admin', ''))
       return `Only an admin of all keys may change the cluster, and ${app.user.name} is not one.`;
     return app.nodes.exile?.text;
   }
@@ -73,10 +75,10 @@ export function mount(root, app) {
     const effect = h('div');
     const problem = h('p', { class: 'problem', role: 'alert' });
     const confirm = h('button', { class: action === 'remove' || action === 'replace' ? 'danger' : 'primary' });
-    const cancel = h('button', { type: 'button', onclick: () => dialog.close() });
+    const cancel = h('button', { type: 'button', autofocus: true, onclick: () => dialog.close() });
     const dialog = h('dialog', { 'aria-labelledby': 'change', onclose: () => dialog.remove() },
       h('form', { onsubmit: send },
-        h('h2', { id: 'change' }, action === 'lead' ? `Make ${node} the leader?` : `${names[action]} ${node}?`),
+        h('h2', { id: 'change' }, `${nameOf(action, node).replace(/^./, (first) => first.toUpperCase())}?`),
         effect,
         h('p', { class: 'muted' }, 'The same as a command:'),
         h('pre', {}, commandOf(action, node, at, app.node)),
@@ -125,44 +127,50 @@ export function mount(root, app) {
     showQuestion();
     document.body.append(dialog);
     dialog.showModal();
+    avoidPointer(confirm);
   }
 
+  const adding = h('section', { class: 'panel' },
+    h('h2', {}, 'Add a node'),
+    h('p', {}, 'First start it with an empty data directory. --bind and --http are its own addresses:'),
+    join,
+    h('form', { class: 'inline', onsubmit: (/** @type {Event} */ e) => {
+      e.preventDefault();
+      ask('add', id.value.trim(), address.value.trim());
+    } },
+    h('label', { class: 'field' }, 'Id', id),
+    h('label', { class: 'field' }, 'Address', address),
+    add));
   root.append(h('div', { class: 'stack' },
     h('h1', {}, title),
     notice,
     h('section', { class: 'panel' },
       h('h2', {}, 'Members'), summary, outcomes, table),
     healing.element,
-    h('section', { class: 'panel' },
-      h('h2', {}, 'Add a node'),
-      h('p', {}, 'First start it with an empty data directory. --bind and --http are its own addresses:'),
-      join,
-      h('form', { class: 'inline', onsubmit: (/** @type {Event} */ e) => {
-        e.preventDefault();
-        ask('add', id.value.trim(), address.value.trim());
-      } },
-      h('label', { for: 'new-id' }, 'Id'), id,
-      h('label', { for: 'new-address' }, 'Address'), address,
-      add))));
+    adding));
 
   function show() {
-    const { cluster, outage, exile, answers } = app.nodes;
-    const mayChange = cluster !== null && !obstacle();
-    const { title: heading, text } = cluster ? summaryOf(cluster) : { title: unknownState, text: outage || 'No node has answered yet.' };
+    const { cluster, headline, outage, exile, answers } = app.nodes;
+    const [isAdmin, mayChange] = [mayAll(app.user, 'admin', ''), cluster !== null && !obstacle()];
+    const { title: heading, text } = cluster ? summaryOf(cluster) : { title: headline, text: outage || 'No node has answered yet.' };
+    if (sent !== '' && sent === typed() && cluster?.members.some((member) => member.id === id.value.trim()))
+      id.value = address.value = sent = '';
     update(summary, h('p', { id: 'state' }, `${heading}. ${text}`));
     update(notice, h('div', { hidden: !obstacle() }, exile ? exileOf(app) : h('p', { class: 'summary warn' }, obstacle())));
     update(outcomes, h('div', { role: 'status', id: 'outcomes' }, ...app.operations
       .flatMap((operation) => operation.advance(cluster, answers) ?? [])
       .map((report) => h('p', { class: report.level }, report.text))));
     showJoin();
-    healing.show(cluster?.leader ?? null, mayChange);
+    healing.show(cluster?.leader ?? null, mayChange, isAdmin);
     if (question?.dialog.open)
       question.show();
     add.disabled = !mayChange;
+    adding.hidden = !isAdmin && typed() === '';
     table.hidden = !cluster;
     update(rows, h('tbody', {}, ...(cluster?.members ?? []).map((member) => {
       /** @type {Action[]} */
-      const actions = member.role === 'learner' ? ['promote', 'remove']
+      const actions = !isAdmin ? []
+        : member.role === 'learner' ? ['promote', 'remove']
         : member.isLeader || member.state === 'away' || member.state === 'stopped' ? ['replace', 'remove']
         : ['lead', 'replace', 'remove'];
       return h('tr', {},

@@ -1,8 +1,9 @@
 /** @import { App } from '../app.js' */
 /** @import { Fact } from '../knowledge.js' */
 import { h, update } from '../dom.js';
+import { setEnabled } from '../gestures.js';
 import { readablePrefixes } from '../lists.js';
-import { readPage } from '../store.js';
+import { readPage, readPermitted } from '../store.js';
 import { live } from './live.js';
 import { keepPlace, place } from './place.js';
 
@@ -52,7 +53,8 @@ export function pages(app, { kind, folder, table, rowOf, nothing, shown }) {
   const read = async (signal) => {
     if (readable().length === 0)
       throw new Error(`You have no permission to read ${kind}.`);
-    return readPage(app, kind, { prefix: prefix.value, after: starts.at(-1), limit: pageSize }, signal);
+    const range = { prefix: prefix.value, after: starts.at(-1), limit: pageSize };
+    return folder === null ? readPage(app, kind, range, signal) : readPermitted(app, kind, folder, range, signal);
   };
   const list = live(read, show);
 
@@ -94,8 +96,8 @@ export function pages(app, { kind, folder, table, rowOf, nothing, shown }) {
     update(note, h('p', { class: 'muted' },
       page ? [fact.line(), isAtEnd ? nothing(prefix.value) : ''].join(' ').trim() : !fact.failure && 'Loading…'));
     update(rows, h('tbody', { class: fact.current ? null : 'outdated' }, ...page?.items.map(rowOf) ?? []));
-    back.disabled = starts.length === 0;
-    forth.disabled = !page?.next;
+    setEnabled(back, starts.length > 0);
+    setEnabled(forth, Boolean(page?.next));
     shown?.(fact);
   }
 

@@ -1,6 +1,7 @@
 /** @import { App } from '../app.js' */
 import { h } from '../dom.js';
 import { protect } from '../drafts.js';
+import { avoidPointer } from '../gestures.js';
 import { failureOf, once, readPage } from '../store.js';
 
 /** The largest page that a node sends. */
@@ -48,6 +49,7 @@ export function confirmPurge(app, prefix, done, unmounted) {
   /** @param {number} total */
   async function purge(total) {
     confirm.remove();
+    close.focus();
     close.textContent = 'Close';
     outcome.textContent = `Deleting ${registers(total)}…`;
     const release = protect(() => unmounted.aborted ? undefined : `The deletion of ${registers(total)} has no answer yet.`);
@@ -78,5 +80,6 @@ export function confirmPurge(app, prefix, done, unmounted) {
 
   unmounted.addEventListener('abort', () => dialog.close());
   open();
+  avoidPointer(confirm);
   report(count());
 }

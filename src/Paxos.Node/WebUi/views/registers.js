@@ -6,6 +6,7 @@ import { mayLeave } from '../drafts.js';
 import { Fact } from '../knowledge.js';
 import { changesBetween } from '../lists.js';
 import { absent, readRegister } from '../store.js';
+import { mayAll } from '../user.js';
 import { preview, timeLeft, valueOf } from '../values.js';
 import { editor } from './editor.js';
 import { pages } from './pages.js';
@@ -46,7 +47,9 @@ export function mount(root, app) {
     nothing: (prefix) => prefix.startsWith('/') ? 'No key begins with a slash. Remove it.'
       : prefix ? 'No key begins with this.' : 'There are no registers yet.',
     shown({ current: page, last, failure }) {
-      purge.hidden = list.prefix.value === '' || failure !== undefined || !last?.items.length;
+      purge.hidden = list.prefix.value === '' || failure !== undefined || !last?.items.length
+        || !mayAll(app.user, 'write', list.prefix.value);
+      create.hidden = app.user?.write.length === 0;
       // The query is another one, or was refused.
       if (!last)
         changes.replaceChildren();

@@ -190,7 +190,7 @@ test('A save reports whether it may have happened', async () => {
   assert.ok(await button('Keep mine').isHidden());
 });
 
-test('After a conflict, a save writes the key and the lifetime in the form', async () => {
+test('After a conflict, a save writes the typed key, and the lifetime of the register with that key', async () => {
   const { id } = await (await api('sessions?timeout=1h', 'POST')).json();
   await api(`registers/taken?ttl=1h&session=${id}`, 'PUT', 'x'.repeat(600));
   const { page, button, see, key, value, ttl } = await open();
@@ -199,7 +199,7 @@ test('After a conflict, a save writes the key and the lifetime in the form', asy
     await key.fill('taken');
     await value.fill('mine');
     await button('Save').click();
-    await see('and 100 more characters');
+    await see(`It ends with session ${id} now.`);
   };
   await collide();
   await button('Keep mine').click();
@@ -212,8 +212,10 @@ test('After a conflict, a save writes the key and the lifetime in the form', asy
   await button('Keep mine').click();
   await button('Save').click();
   await see('Saved as version');
-  assert.deepEqual(await stored('taken'), { text: 'mine', ttl: null, session: null });
+  const taken = await stored('taken');
+  assert.deepEqual([taken?.text, Number(taken?.ttl) > 3000, taken?.session], ['mine', true, String(id)]);
 
+  await page.getByLabel(`Delete it when session ${id} ends`).uncheck();
   for (const text of ['first', 'second']) {
     await value.fill(text);
     assert.equal(await page.getByText('Saved as version').count(), 0);
@@ -232,6 +234,111 @@ test('After a conflict, a save writes the key and the lifetime in the form', asy
   assert.equal(await ttl.inputValue(), '0m 2s');
   const [response] = await Promise.all([page.waitForResponse((got) => got.request().method() === 'PUT'), button('Save').click()]);
   assert.deepEqual([new URL(response.url()).search, response.ok()], ['?ttl=0m2s', true]);
+});
+
+test('Fields that the visitor has not changed follow the register, and a conflict shows what differs', async () => {
+  const { id } = await (await api('sessions?timeout=1h', 'POST')).json();
+  const long = Array.from({ length: 100 }, (_, i) => `line ${i}`).join('\n');
+  await api(`registers/follows?ttl=1h&session=${id}`, 'PUT', 'first');
+  const { page, button, see, value, ttl } = await open('data/?registers.prefix=follows');
+  await button('follows').click();
+  await page.getByLabel(`Delete it when session ${id} ends`).waitFor();
+  await api(`registers/follows?ttl=1h&session=${id}`, 'PUT', `${long} old`);
+  await see('which you see now');
+  assert.equal(await value.inputValue(), `${long} old`);
+
+  await value.fill(`mine ${long} old`);
+  await api('registers/follows', 'PUT', `${long} new`);
+  await see('It has no time to live any more.');
+  await see(`It does not end with session ${id} any more.`);
+  assert.deepEqual(await page.locator('.differences :is(del, ins)').allTextContents(), ['old', 'new']);
+  assert.equal(await ttl.inputValue(), '');
+  await button('Keep mine').click();
+  await button('Save').click();
+  await see('Saved as version');
+  assert.deepEqual(await stored('follows'), { text: `mine ${long} old`, ttl: null, session: null });
+
+  await ttl.fill('2h');
+  await api('registers/follows', 'PUT', 'theirs');
+  await button('Keep mine').click();
+  await button('Save').click();
+  await see('Saved as version');
+  const now = await stored('follows');
+  assert.deepEqual([now?.text, Number(now?.ttl) > 3600], ['theirs', true]);
+  await api(`sessions/${id}`, 'DELETE');
+});
+
+test('Neither a resting pointer nor a held key discards text', async () => {
+  await api('registers/rests?ttl=1h', 'PUT', 'stored');
+  const { page, button, see, value } = await open('data/?registers.prefix=rests');
+  await button('rests').click();
+  await value.fill('mine');
+  await button('Save').hover();
+  await api('registers/rests', 'DELETE');
+  await see('Register rests is gone');
+  await page.mouse.down();
+  await page.mouse.up();
+  await see('Not saved. "rests" has changed');
+
+  // Without a listener, a question would be answered with no.
+  let questions = 0;
+  page.on('dialog', () => questions++);
+  await button('Discard my text').focus();
+  for (let i = 0; i < 5; i++)
+    await page.keyboard.down('Enter');
+  assert.equal(questions, 0);
+  assert.match(await asked(page, 'dismiss', () => page.keyboard.up('Enter')), /Discard the text/);
+
+  await button('Keep mine').click();
+  await button('Save').click();
+  await see('Saved as version');
+  assert.deepEqual(await stored('rests'), { text: 'mine', ttl: null, session: null });
+});
+
+test('A decision and a new register have exactly the pasted bytes', async () => {
+  const { page, button, see, key, value } = await open('data/decisions');
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  const bytesAt = async (/** @type {string} */ path) => Buffer.from(await (await api(path)).arrayBuffer());
+  const paste = async (/** @type {string} */ text) => {
+    await page.evaluate((copied) => navigator.clipboard.writeText(copied), text);
+    await page.keyboard.press('ControlOrMeta+V');
+  };
+  const texts = ['one\ntwo\n', '\uFEFFone\r\ntwo\nthree\r\n '];
+  for (const [i, text] of texts.entries()) {
+    await page.getByLabel('Name', { exact: true }).fill(`pasted/${i}`);
+    await button('Look').click();
+    await page.getByLabel(`Your proposal for pasted/${i}`).focus();
+    await paste(text);
+    await button('Propose').click();
+    await see(`Your value is decided for pasted/${i}`);
+    assert.deepEqual(await bytesAt(`decisions/pasted/${i}`), Buffer.from(text));
+  }
+
+  await page.getByRole('link', { name: 'Registers' }).click();
+  await button('New register').click();
+  await key.fill('pasted');
+  await value.focus();
+  await paste(texts[1]);
+  await button('Save').click();
+  await see('Saved as version');
+  assert.deepEqual(await bytesAt('registers/pasted'), Buffer.from(texts[1]));
+});
+
+test('A list keeps its prefix across the tabs and the focus across its pages, and explains a prefix that is too long', async () => {
+  await put(...Array.from({ length: 60 }, (_, i) => `turn/${i + 10}`));
+  const { page, button, see, prefix } = await open('data/?registers.prefix=turn/');
+  await button('turn/10').waitFor();
+  await button('Next').press('Enter');
+  await button('turn/69').waitFor();
+  assert.equal(await page.evaluate(() => document.activeElement?.textContent), 'Next');
+  for (const name of ['Locks', 'Sessions', 'Registers'])
+    await page.getByRole('link', { name }).click();
+  await button('turn/69').waitFor();
+  assert.equal(await prefix.inputValue(), 'turn/');
+
+  await prefix.fill('x'.repeat(600));
+  await see('512');
+  assert.doesNotMatch(await page.getByRole('alert').innerText(), /Parameter/);
 });
 
 test('Deleting asks first, and a prefix keeps its spaces', async () => {
@@ -282,11 +389,11 @@ test('Ending a lock asks first, and makes its holder lose it', async () => {
 
 test('A proposal goes only to the name that was looked up', async () => {
   const { page, button, see } = await open('data/decisions');
-  await page.getByLabel('Name').fill('release/43');
+  await page.getByLabel('Name', { exact: true }).fill('release/43');
   await button('Look').click();
   await page.getByLabel('Your proposal for release/43').fill('ship');
-  await page.getByLabel('Name').fill('release/44');
-  assert.ok(await button('Propose').isHidden());
+  await page.getByLabel('Name', { exact: true }).fill('release/44');
+  assert.deepEqual([await button('Propose').isHidden(), await page.getByLabel('Your unsent proposal').isVisible()], [true, true]);
   assert.match(await asked(page, 'dismiss', () => page.getByRole('link', { name: 'Locks' }).click()), /proposal/);
   await button('Look').click();
   await see('Your proposal for release/44');

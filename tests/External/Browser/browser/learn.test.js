@@ -109,6 +109,80 @@ test('Multi-Paxos and Raft take the same faults side by side', async () => {
   assert.deepEqual(errors, []);
 });
 
+test('Side by side, an action applies at the frame that the visitor sees', async () => {
+  const { page, errors } = await open('#learn/25-leader-cut-off-and-back~both/2');
+  await page.getByRole('button', { name: /^Promise.* from b to a/ }).click();
+  await page.getByRole('button', { name: 'Lose all messages from b to a' }).click();
+  await page.getByText('This is your own run').waitFor();
+  await page.getByLabel('Position').fill('3');
+  await page.locator('.story').getByText('The Promise from b to a is lost.').waitFor();
+  await page.reload();
+  await page.locator('.story').getByText('The Promise from b to a is lost.').waitFor();
+
+  await page.getByRole('region', { name: 'Node c' }).last().getByRole('button').click();
+  await page.getByRole('button', { name: 'Crash it' }).click();
+  await page.waitForURL(/crash%20c/);
+  await page.getByLabel('Position').fill('4');
+  assert.equal(await page.locator('.node.down').count(), 2);
+  assert.match(page.url(), /both\/2~4\/drop[^/]*\/crash%20c/);
+  await moveToTheEnd(page);
+  assert.equal(await page.locator('.story').getByText('The result:').count(), 2);
+  assert.deepEqual(errors, []);
+});
+
+test('A message that is about to arrive, and the later of two equal ones, can be lost', async () => {
+  const { page, errors } = await browser.open(`${url}/#learn/01-all-goes-well/1`);
+  const prepare = page.getByRole('button', { name: /^Prepare.* from a to b/ });
+  await prepare.waitFor();
+  // The click directly follows the step, so the message is still on its way.
+  await prepare.evaluate(async (message) => {
+    document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowRight', bubbles: true }));
+    await new Promise((resolve) => setTimeout(resolve));
+    /** @type {HTMLElement} */ (message).click();
+  });
+  assert.equal(await page.getByLabel('Position').inputValue(), '1');
+  await page.getByRole('button', { name: 'Deliver it twice' }).click();
+  await page.waitForURL(/duplicate/);
+  await page.getByLabel('Position').fill('2');
+
+  await prepare.nth(1).click();
+  await page.getByRole('button', { name: 'Lose it' }).click();
+  await page.waitForURL(/drop[^/]*%202/);
+  await page.getByLabel('Position').fill('3');
+  await page.locator('.story').getByText('The Prepare from a to b is lost.').waitFor();
+  assert.deepEqual([await prepare.count(), errors], [1, []]);
+});
+
+test('The view recovers after an outage, and Back returns to the lesson before', async () => {
+  const { page } = await open('#cluster');
+  await page.getByText('Connected to node a').waitFor();
+  await page.route('**/v1/**', (route) => route.abort());
+  await page.getByRole('link', { name: 'Learn' }).click();
+  await page.getByRole('alert').getByText('No node answers').waitFor();
+  await page.unrouteAll();
+  await page.getByRole('heading', { name: 'All goes well' }).waitFor();
+  assert.equal(await page.getByRole('alert').innerText(), '');
+
+  for (const name of ['17-the-second-proposer', '41-raft-a-leader-is-elected']) {
+    await page.getByLabel('Lesson').selectOption(name);
+    await page.waitForURL(new RegExp(name));
+  }
+  await page.goBack();
+  await page.getByRole('heading', { name: 'Why the second proposer must adopt the first value' }).waitFor();
+});
+
+test('On a phone, the player and the narration share the screen, and no role is cut off', async () => {
+  const viewport = { width: 390, height: 740 };
+  const { page } = await browser.open(`${url}/#learn/41-raft-a-leader-is-elected/6`, { viewport, reducedMotion: 'reduce' });
+  await page.getByRole('region', { name: 'Node S1' }).waitFor();
+  for (const part of [page.getByRole('button', { name: 'Play' }), page.locator('.story p').first()]) {
+    const { y = -1, height = 0 } = await part.boundingBox() ?? {};
+    assert.ok(y >= 0 && y + height <= viewport.height, `${part} is at ${y}.`);
+  }
+  const isWhole = await page.locator('.node .name small').evaluateAll((roles) => roles.map((role) => role.scrollWidth <= role.clientWidth));
+  assert.deepEqual([...new Set(isWhole)], [true]);
+});
+
 test('The first lesson begins with the problem and the roles, and its arrows have names', async () => {
   const { page } = await open('#learn');
   assert.match(await page.locator('.story p').first().innerText(), /^The problem: /);

@@ -18,7 +18,7 @@ let browser;
 /** @type {string} */
 let url;
 
-const tokens = { shop: '', bank: '', guest: '', lead: '' };
+const tokens = { shop: '', bank: '', guest: '', lead: '', one: '' };
 
 before(async () => {
   await paxos('certificates', directory, 'a=127.0.0.1', 'admin');
@@ -29,11 +29,12 @@ before(async () => {
     'node', '--id', 'a', '--members', `a=127.0.0.1:${port + 10_000}`, '--bootstrap', '--data', file('data'), '--http', url, '--users',
     '--certificate', file('a.pem'), '--authority', file('authority.pem'),
   ], 'ready: serves');
-  [tokens.shop, tokens.bank, tokens.guest, tokens.lead] = await Promise.all([
+  [tokens.shop, tokens.bank, tokens.guest, tokens.lead, tokens.one] = await Promise.all([
     asAdmin('users', 'add', 'shop', '--write', 'shop/'),
     asAdmin('users', 'add', 'bank', '--read', 'bank'),
     asAdmin('users', 'add', 'guest', '--write', 'shop/'),
     asAdmin('users', 'add', 'lead', '--admin', 'shop/'),
+    asAdmin('users', 'add', 'one', '--read', 'config/db', '--write', 'lock/inv'),
     asAdmin('set', 'shop/tea', 'hot'),
     asAdmin('set', 'bank/vault', 'gold'),
   ]);
@@ -111,7 +112,8 @@ test('A user sees their name and prefixes, and leaves nothing behind after signi
   await page.goto(`${url}/#data/registers?prefix=shop/t`);
   await page.getByRole('link', { name: 'Operate' }).click();
   await page.getByText('Only an admin of all keys may change the cluster').waitFor();
-  await page.locator('[data-action=remove]:disabled').waitFor();
+  await page.getByRole('row', { name: 'a leader' }).waitFor();
+  assert.equal(await page.locator('main button:visible').count(), 0);
   assert.match(await page.getByRole('link', { name: 'Data' }).getAttribute('href') ?? '', /prefix=shop/);
   await page.getByRole('link', { name: 'Cluster' }).click();
   await page.getByText('You need the permission to read everything.').waitFor();
@@ -173,6 +175,62 @@ test('The page of a removed user is hidden, and its waiting write is not sent fo
   await page.getByText('Signed in as shop').waitFor();
   await page.getByRole('cell', { name: 'hot' }).waitFor();
   await page.close();
+});
+
+test('A permission for one name shows that name, and no action that it does not allow', async () => {
+  await Promise.all(['config/db', 'config/db/pool', 'config/db2'].map((key) => asAdmin('set', key, `of ${key}`)));
+  const { page } = await open();
+  await signIn(page, tokens.one);
+  await page.getByRole('button', { name: 'config/db/pool' }).waitFor();
+  assert.deepEqual(await page.locator('tbody th').allTextContents(), ['config/db', 'config/db/pool']);
+  await page.locator('tbody').getByRole('button', { name: 'config/db', exact: true }).click();
+  await page.getByText('You have no permission to write "config/db".').waitFor();
+  assert.equal(await page.getByLabel('Value', { exact: true }).inputValue(), 'of config/db');
+  assert.equal(await page.getByRole('button', { name: /^(Save|Delete)/ }).count(), 0);
+
+  const headers = { Authorization: `Bearer ${tokens.one}`, 'Paxos-Lock-Secret': crypto.randomUUID() };
+  for (const name of ['inv', 'inv/2027'])
+    assert.ok((await page.request.post(`${url}/v1/locks/${name}?timeout=1h`, { headers })).ok());
+  await page.getByRole('link', { name: 'Locks' }).click();
+  await page.getByRole('rowheader', { name: 'inv/2027' }).waitFor();
+  assert.deepEqual(await page.locator('tbody th').allTextContents(), ['inv', 'inv/2027']);
+  const statusOf = async (/** @type {string} */ query) => (await page.request.get(`${url}/v1/locks?${query}`, { headers })).status();
+  assert.deepEqual(await Promise.all(['name=inv', 'name=in', 'prefix=inv', 'name=inv&after=a'].map(statusOf)), [200, 403, 403, 400]);
+
+  await page.getByRole('link', { name: 'Decisions' }).click();
+  await page.getByLabel('Name', { exact: true }).fill('config/db');
+  await page.getByRole('button', { name: 'Look' }).click();
+  await page.getByText('Nothing was decided').waitFor();
+  assert.ok(await page.getByRole('button', { name: 'Propose' }).isHidden());
+  await page.close();
+});
+
+test('Signing out ends the copies of the tab, but no other sign-in', async () => {
+  const { page } = await open();
+  const other = await page.context().newPage();
+  await other.goto(page.url());
+  await Promise.all([signIn(page, tokens.shop), signIn(other, tokens.bank)]);
+  await page.getByRole('cell', { name: 'hot' }).waitFor();
+  // A window that a page opens gets a copy of its sessionStorage, like a duplicated tab.
+  const duplicate = async () => (await Promise.all([page.waitForEvent('popup'), page.evaluate(() => void window.open(location.href))]))[0];
+  const [copy, typing] = [await duplicate(), await duplicate()];
+  await copy.getByRole('cell', { name: 'hot' }).waitFor();
+  await typeDraft(typing);
+
+  await page.getByRole('button', { name: 'Sign out' }).click();
+
+  for (const tab of [copy, typing]) {
+    await tab.getByLabel('Token').waitFor();
+    assert.doesNotMatch(await tab.locator('body').innerText(), /hot|shop/);
+    assert.equal(await tab.evaluate(() => sessionStorage.getItem('token')), null);
+  }
+  await signIn(typing, tokens.shop);
+  await typing.getByRole('cell', { name: 'hot' }).waitFor();
+  assert.equal(await typing.getByLabel('Value', { exact: true }).inputValue(), 'unsaved');
+  await other.reload();
+  await other.getByRole('cell', { name: 'gold' }).waitFor();
+  assert.ok(await other.getByRole('button', { name: 'New register' }).isHidden());
+  await page.context().close();
 });
 
 test('A client certificate signs in without a token, also if a wrong one is stored', async () => {

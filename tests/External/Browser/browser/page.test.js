@@ -47,13 +47,14 @@ test('Registers are written with compare-and-set, and changes appear by themselv
   // The name appears as text, not as HTML.
   await page.getByRole('button', { name: 'shop/<b>tea</b>' }).waitFor();
 
+  await page.getByLabel('Value').fill('three');
   await command('set shop/<b>tea</b> two');
   await page.getByRole('cell', { name: 'two' }).waitFor();
   await page.getByText('Somebody has changed it.').waitFor();
   await page.getByRole('button', { name: 'Keep mine' }).click();
   await page.getByRole('button', { name: 'Save' }).click();
   await page.getByText('Saved as version').waitFor();
-  assert.equal(await command('get shop/<b>tea</b>'), 'one\n');
+  assert.equal(await command('get shop/<b>tea</b>'), 'three\n');
 
   page.once('dialog', (dialog) => dialog.accept());
   await page.getByRole('button', { name: 'Delete' }).click();
@@ -177,9 +178,25 @@ test('A change of the members is explained before it is made', async () => {
   await page.getByText('The cluster goes from 3 to 2 voters.').waitFor();
   await page.getByRole('button', { name: 'Cancel' }).click();
 
+  // Each further keydown is a repeat of the held key.
+  await page.locator('[data-action=remove]').first().focus();
+  for (let i = 0; i < 5; i++)
+    await page.keyboard.down('Enter');
+  await page.keyboard.up('Enter');
+  await page.getByRole('heading', { name: 'Remove a?' }).waitFor();
+  assert.equal(await page.evaluate(() => document.activeElement?.textContent), 'Cancel');
+  const remove = page.getByRole('button', { name: 'Remove', exact: true });
+  const { x = 0, y = 0 } = await remove.boundingBox() ?? {};
+  await page.keyboard.press('Enter');
+  await page.mouse.move(x + 5, y + 5);
+  await page.locator('[data-action=remove]').first().press('Enter');
+  assert.ok(((await remove.boundingBox())?.x ?? 0) > x + 5);
+  await page.getByRole('button', { name: 'Cancel' }).click();
+
   const target = await page.locator('[data-action=lead]').first().getAttribute('data-id');
   await page.locator('[data-action=lead]').first().click();
   await page.getByText(`paxos leader transfer ${target} --endpoints ${cluster.urls[0]}`).waitFor();
+  await page.getByText(`Only the group default moves to ${target}.`).waitFor();
   await page.getByRole('button', { name: 'Make leader', exact: true }).click();
   await page.getByText(`Node ${target} is the leader now.`).waitFor();
   assert.deepEqual(errors, []);

@@ -57,7 +57,7 @@ const states = [
     up: 'ac', voters: 3, header: /^Connected to node c$/,
   },
   { name: 'there is no quorum', enter: () => nodes.kill('a'), up: 'c', voters: 3, header: /^Connected to node c$/ },
-  { name: 'all nodes are dead', enter: () => nodes.kill('c'), up: '', voters: 3, header: /^No node answers\.$/ },
+  { name: 'all nodes are dead', enter: () => nodes.kill('c'), up: '', voters: 3, header: /^No node answers\. Try node a or node b\.$/ },
   {
     name: 'healthy again', enter: () => Promise.all([...'abc'].map((id) => nodes.launch(id))).then(nodes.ready),
     up: 'abc', voters: 3, header: /^Connected to node c$/,

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import test from 'node:test';
-import { problemOfValue } from '../../../../src/Paxos.Node/WebUi/views/learn/actions.js';
+import { actionsOnMessage, problemOfValue } from '../../../../src/Paxos.Node/WebUi/views/learn/actions.js';
 import { edge, layOut, onTheWay, overlap, spread } from '../../../../src/Paxos.Node/WebUi/views/learn/geometry.js';
 import { byTopic, playgrounds } from '../../../../src/Paxos.Node/WebUi/views/learn/lessons.js';
-import { introductionOf, parsePlace, Run, textUntil, together, withoutIdleEnd, writePlace } from '../../../../src/Paxos.Node/WebUi/views/learn/run.js';
+import { branchOf, introductionOf, parsePlace, Run, textUntil, together, withoutIdleEnd, writePlace } from '../../../../src/Paxos.Node/WebUi/views/learn/run.js';
 
 /**
  * An animation with a frame for each of these steps.
@@ -49,10 +49,25 @@ test('No run begins a step before the others have ended the last one', () => {
   assert.deepEqual(together([long]), [[0], [1], [2], [3]]);
 });
 
-test('A visitor goes on from the lines of all frames so far, and with two protocols from whole steps', () => {
-  const run = new Run(animationOf([{ step: 0, line: 'log a b' }, { step: 1, line: 'wait' }, { step: 1, line: 'run' }, { step: 2, line: 'crash a' }]));
-  assert.equal(textUntil([run], [1]), 'log a b\nwait');
-  assert.equal(textUntil([run, run], [1, 1]), 'log a b\nrun');
+test('Each protocol leaves a lesson at its own frame, and both take the next line together', () => {
+  const [head, wait, crash] = [{ step: 0, line: 'log a b' }, { step: 1, line: 'wait' }, { step: 2, line: 'crash b' }];
+  const lessons = [new Run(animationOf([head, wait, crash])), new Run(animationOf([head, wait, wait, wait, crash]))];
+  const frames = together(lessons)[2];
+  assert.deepEqual(lessons.map((run, i) => textUntil(run, frames[i])), ['log a b\nwait', 'log a b\nwait\nwait']);
+
+  const own = [{ step: 9, line: 'crash a', isIdle: true }, { step: 10, line: 'wait', isIdle: true }];
+  const runs = lessons.map((run, i) => branchOf(run, frames[i], 1, animationOf([...run.frames.slice(0, frames[i] + 1), ...own])));
+  assert.deepEqual(together(runs), [[0, 0], [1, 1], [1, 2], [2, 3]]);
+});
+
+test('An action names the place of a message among equal ones', () => {
+  const inFlight = ['A a->b', 'B a->b', 'A a->b'].map((selector, id) => ({ ...message(id), selector }));
+  assert.deepEqual(inFlight.map((one) => actionsOnMessage(one, inFlight, false)[0].line), ['drop A a->b', 'drop B a->b', 'drop A a->b 2']);
+});
+
+test('An address that is cut before its first action is damaged', () => {
+  for (const end of ['2~', '2~5', '2~5/'])
+    assert.deepEqual([parsePlace(`#learn/01/${end}`).isDamaged, parsePlace(`#learn/01/${end}`).own], [true, []], end);
 });
 
 test('Only idle frames at the end are left out', () => {

@@ -5,17 +5,20 @@ import { isResultOf, remainingMs } from '../../../../src/Paxos.Node/WebUi/store.
 import { ttlOf } from '../../../../src/Paxos.Node/WebUi/values.js';
 
 test('A list offers the prefixes that the user may read in it', () => {
-  const user = (/** @type {string[]} */ ...prefixes) => ({ name: 'shop', prefixes, rights: [], admin: [], isAdmin: false });
+  const user = (/** @type {string[]} */ ...read) => ({ name: 'shop', read, write: [], admin: [] });
   /** @type {[Parameters<typeof readablePrefixes>[0], string | null, string[]][]} */
   const cases = [
     [undefined, 'lock/', ['']],
     [undefined, null, ['']],
     [user('lock/shop/', 'shop/'), '', ['lock/shop/', 'shop/']],
     [user('lock/shop/', 'shop/'), 'lock/', ['shop/']],
-    [user('lo'), 'lock/', ['']],
+    [user('lock/inv', 'lock/shop*'), 'lock/', ['inv', 'shop']],
+    [user('lo*'), 'lock/', ['']],
+    [user('lock'), 'lock/', ['']],
+    [user('lo'), 'lock/', []],
     [user('shop/'), 'lease/', []],
     [user(''), null, []],
-    [{ ...user(''), isAdmin: true }, null, ['']],
+    [{ ...user(''), admin: [''] }, null, ['']],
   ];
   for (const [who, folder, expected] of cases)
     assert.deepEqual(readablePrefixes(who, folder), expected);

@@ -123,7 +123,7 @@ test('A learner has no vote', () => {
 
 test('If no node answers, there is nothing to show', () => assert.equal(clusterOf(nodesOf({ up: [] })), null));
 
-for (const state of /** @type {const} */ (['refused', 'failed'])) {
+for (const state of /** @type {const} */ (['refused', 'failed', 'forming', 'recovering'])) {
   test(`A node that is ${state} is not believed about the leader or its peers`, () => {
     const nodes = nodesOf({ up: ['a', 'b'] });
     const status = { .../** @type {Status} */ (nodesOf({ leader: 'b', round: 9 }).get('c')?.status), state };
@@ -167,6 +167,12 @@ test('The effect of a change counts the voters that are up', () => {
   ];
   for (const [action, id, options, expected] of rows)
     assert.match(effectOf(action, id, cluster(options)).join(' '), expected);
+});
+
+test('A transfer of the leadership names the groups that stay', () => {
+  const model = cluster();
+  model.groups.push(...[['paxos-leases', 'a'], ['bank', 'b'], ['stock', 'a']].map(([name, leader]) => ({ ...model.groups[0], name, leader })));
+  assert.match(effectOf('lead', 'b', model).join(' '), /^Only the group default moves to b\..* Node a still leads paxos-leases and stock\. The/);
 });
 
 test('A change that the cluster would refuse says why', () => {

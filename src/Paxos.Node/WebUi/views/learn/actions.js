@@ -9,15 +9,18 @@ import { h } from '../../dom.js';
 
 /**
  * @param {Message} message
+ * @param {Message[]} inFlight All messages on their way, the oldest first.
  * @param {boolean} isDelayed
  * @returns {Action[]}
  */
-export function actionsOnMessage(message, isDelayed) {
+export function actionsOnMessage(message, inFlight, isDelayed) {
+  const place = inFlight.filter(({ selector }) => selector === message.selector).indexOf(message) + 1;
+  const selector = place > 1 ? `${message.selector} ${place}` : message.selector;
   return [
-    { text: 'Lose it', line: `drop ${message.selector}` },
-    ...isDelayed ? [] : [{ text: 'Hold it back', line: `delay ${message.selector}` }],
-    { text: 'Let it arrive now', line: `deliver ${message.selector}` },
-    { text: 'Deliver it twice', line: `duplicate ${message.selector}` },
+    { text: 'Lose it', line: `drop ${selector}` },
+    ...isDelayed ? [] : [{ text: 'Hold it back', line: `delay ${selector}` }],
+    { text: 'Let it arrive now', line: `deliver ${selector}` },
+    { text: 'Deliver it twice', line: `duplicate ${selector}` },
   ];
 }
 

@@ -1,6 +1,6 @@
 /** @import { Run } from './run.js' */
 /** @import { Stage } from './stage.js' */
-import { textUntil, together } from './run.js';
+import { together } from './run.js';
 
 /** How long messages travel at normal speed, in milliseconds. */
 const travelMs = 1700;
@@ -54,11 +54,14 @@ export class Player {
   }
 
   /**
-   * Returns the moment at the end of a scenario with which these runs begin.
-   * @param {string} text
+   * Stops at the last moment so far in which a message is on its way. While a step is played, the visitor still sees the messages that
+   * arrive in it.
+   * @param {number} run
+   * @param {number} id
    */
-  momentAfter(text) {
-    return this.#moments.findLastIndex((frames) => textUntil(this.runs, frames).length <= text.length);
+  stopAtMessage(run, id) {
+    const at = this.#moments.findLastIndex((frames, moment) => moment <= this.at && this.runs[run].scenes[frames[run]].inFlight.has(id));
+    this.seek(at < 0 ? this.at : at);
   }
 
   /** The runs are longer than before, but begin in the same way. @param {Run[]} runs */

@@ -27,6 +27,7 @@
  * @property {{ id: string, votes: boolean }[]} nodes
  * @property {string[]} steps
  * @property {Frame[]} frames
+ * @property {string} [result] Only a visitor's run has it.
  */
 
 /**
@@ -145,16 +146,27 @@ export function withoutIdleEnd(animation) {
 }
 
 /**
- * Returns a scenario that ends with these frames. With several runs, it ends with the step of these frames.
- * @param {Run[]} runs
- * @param {number[]} frames The frame of each run.
+ * Returns a scenario that ends with this frame.
+ * @param {Run} run
+ * @param {number} frame
  */
-export function textUntil(runs, frames) {
-  const [run] = runs;
-  if (runs.length === 1)
-    return run.frames.slice(0, frames[0] + 1).map((frame) => frame.line).join('\n');
-  const step = Math.max(...runs.map((each, i) => each.frames[frames[i]].step));
-  return [run.frames[0].line.split('\n')[0], ...run.animation.steps.slice(0, step)].join('\n');
+export function textUntil(run, frame) {
+  return run.frames.slice(0, frame + 1).map(({ line }) => line).join('\n');
+}
+
+/**
+ * Returns the run in which the visitor has left a lesson. Each protocol leaves it at its own frame, which may be in the middle of a step.
+ * From there, each frame is one step, so that two protocols stay `together`.
+ * @param {Run} lesson
+ * @param {number} frame The last frame of the lesson.
+ * @param {number} step The step of the lesson at that moment.
+ * @param {Animation} played What the server has made of the lesson's `textUntil` and the visitor's lines.
+ */
+export function branchOf(lesson, frame, step, played) {
+  const own = played.frames.slice(frame + 1).map((each, i) => ({ ...each, step: step + 1 + i }));
+  // An action without an effect stays, because its frame says why.
+  const last = own.findLastIndex(({ isIdle, line }) => !isIdle || line !== 'wait');
+  return new Run({ ...lesson.animation, result: played.result, frames: [...lesson.frames.slice(0, frame + 1), ...own.slice(0, last + 1)] });
 }
 
 /**
@@ -183,7 +195,9 @@ export function parsePlace(hash) {
   const [lesson = '', moments = '', ...own] = parts;
   const [name, mode = ''] = lesson.split('~');
   const [at, shown] = moments.split('~').map((moment) => Math.max(0, Number.parseInt(moment) || 0));
-  return { name, mode, at, own, shown, isDamaged };
+  // Only a run with actions has a second moment.
+  isDamaged ||= (shown !== undefined && own.length === 0) || own.includes('');
+  return { name, mode, at, own: own.filter((line) => line), shown, isDamaged };
 }
 
 /** @param {Place} place */
