@@ -18,7 +18,7 @@ public interface IMembers
     /// Orders the empty founders to found a new cluster, and waits for it for up to <c>paxos.found-after</c> longer than other calls. One
     /// call on one founder is enough. Do not call it at each start, because it would found an empty cluster if all volumes are missing.
     /// </summary>
-    /// <returns>False if the cluster exists already. Nothing was changed then.</returns>
+    /// <returns>True for each call during the founding. False if the cluster existed already, so that nothing was changed.</returns>
     /// <exception cref="MembershipRefusedException">Not all founders answer. The order has ended.</exception>
     /// <exception cref="NotAppliedException">This node is no founder, or takes no part.</exception>
     /// <exception cref="OutcomeUnknownException">The founders may still form the cluster. You can repeat the call.</exception>

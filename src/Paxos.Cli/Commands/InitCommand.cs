@@ -22,9 +22,11 @@ internal static class InitCommand
             return await MembersCommand.FailAsync(run, outcome, "the cluster may still be founded. You can repeat the command:");
         await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(result, TerminalJson.Indented.InitDocument)
             : result.Founded ? "founded"
-            : mayHaveOrdered ? "the cluster exists now. Another node did not confirm this order, which may have founded it"
+            : mayHaveOrdered ? "the cluster exists"
             : "the cluster exists already");
-        if (!result.Founded && !mayHaveOrdered && outcome.Endpoint!.IsLoopback)
+        if (!result.Founded && mayHaveOrdered)
+            await run.Error.WriteLineAsync("This command may have founded the cluster, because the outcome of its first attempt is unknown.");
+        else if (!result.Founded && outcome.Endpoint!.IsLoopback)
             await run.Error.WriteLineAsync("If all founders are on loopback, they found their cluster at their start, and need no order.");
         return ExitCode.Done;
 

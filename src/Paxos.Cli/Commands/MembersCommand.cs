@@ -28,7 +28,7 @@ internal static class MembersCommand
         {
             ClientCommand.Create(
                 "transfer",
-                "Make another voter the leader of the group default",
+                "Make another voter the leader of the group 'default'",
                 [id],
                 (parsed, run, ct) => TransferAsync(run, Checked(parsed.GetRequiredValue(id)), ct)),
         };
@@ -119,7 +119,7 @@ internal static class MembersCommand
         {
             await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(led.Leader, TerminalJson.Indented.LeaderDocument) : led.Leader.Id);
             await run.Error.WriteLineAsync(
-                $"Node {id} leads the group default. Other groups, such as paxos-leases, keep their leaders, which 'paxos status' shows.");
+                $"Node {id} leads the group 'default'. Other groups, such as paxos-leases, keep their leaders, which 'paxos status' shows.");
             return ExitCode.Done;
         }
         return await FailAsync(run, outcome, "it is not known who leads. Look with 'paxos status' before you ask again:");

@@ -193,6 +193,8 @@ export class App {
    */
   async ask(node, path, options = {}, patienceMs = timeoutMs) {
     for (;;) {
+      if (options.token === undefined)
+        await this.login.whileSignedIn();
       const token = options.token === undefined ? readToken() : options.token;
       const headers = new Headers(options.headers);
       if (token !== null)

@@ -24,6 +24,9 @@ export class Login {
   /** @type {Promise<boolean> | undefined} */
   #renewal;
 
+  /** Pending from a sign-out until the same user has signed in again. @type {Promise<unknown> | undefined} */
+  #absence;
+
   #account = h('span');
   #signOut = h('button', { class: 'link', hidden: true, onclick: () => this.#changeUser(null) }, 'Sign out');
 
@@ -38,8 +41,13 @@ export class Login {
     this.#signOut.hidden = readToken() === null;
     for (const event of ['storage', 'pageshow'])
       addEventListener(event, () => this.#followSignOut());
-    this.#followSignOut();
     await this.#follow();
+  }
+
+  /** Holds a request back after a sign-out. Without the token, it could otherwise run as the user of the browser's certificate. */
+  async whileSignedIn() {
+    this.#followSignOut();
+    await this.#absence;
   }
 
   /**
@@ -57,7 +65,7 @@ export class Login {
     storeToken(null);
     if (hasDrafts()) {
       const note = 'You have signed out in another tab. Sign in again to keep the unsaved text.';
-      this.#renewal ??= this.#askForToken(note).then(() => true).finally(() => this.#renewal = undefined);
+      this.#absence = this.#renewal ??= this.#askForToken(note).then(() => true).finally(() => this.#renewal = undefined);
     } else if (this.user) {
       this.#changeUser(null);
     } else {
@@ -135,8 +143,7 @@ export class Login {
     endToken();
     /** @type {Promise<false>} */
     const never = new Promise(() => {});
-    // The requests of this page wait for ever, and open no sign-in.
-    this.#renewal = never;
+    this.#absence = this.#renewal = never;
     poll(() => this.#reload(token));
     return never;
   }
@@ -150,7 +157,8 @@ export class Login {
       await this.app.ask(location.origin, '/health/live', { token: null }, intervalMs);
     } catch {
       update(document.body, h('body', {}, h('main', {}, h('p', { role: 'status' },
-        `You are signed out. ${location.host} does not answer, and this page waits for it.`, ...linksTo(this.app.nodes.others)))));
+        token === null && 'You are signed out. ', `${location.host} does not answer, and this page waits for it.`,
+        ...linksTo(this.app.nodes.others)))));
       return;
     }
     storeToken(token);

@@ -135,7 +135,7 @@ export class Nodes {
     const absent = this.#all().flatMap(({ status }) => status && absenceOf(status) ? status : []);
     const own = (/** @type {Status} */ status) => absenceOf(status) === this.headline;
     if (absent.length > 0)
-      return absent.map((status) => `${own(status) ? 'It cannot say whether a cluster serves' : absenceOf(status)}. ${status.reason ?? ''}`).join(' ');
+      return absent.map((status) => `${own(status) ? 'This node does not know the state of the cluster' : absenceOf(status)}. ${status.reason ?? ''}`).join(' ');
     const { report } = this.#all().reduce((newest, node) => (node.report.at ?? 0) > (newest.report.at ?? 0) ? node : newest);
     return report.line();
   }

@@ -27,6 +27,9 @@ export class Operation {
 
   #failure = '';
 
+  /** True if the node has refused the change because it did not serve. */
+  #wasUnavailable = false;
+
   /** Of the configuration that has the change. */
   #epoch = 0;
 
@@ -66,7 +69,8 @@ export class Operation {
       this.#make((await answer.json()).epoch);
       return undefined;
     } catch (error) {
-      const { outcome = 'unknown', message } = /** @type {ApiError} */ (error);
+      const { outcome = 'unknown', message, status } = /** @type {ApiError} */ (error);
+      this.#wasUnavailable = status === 503;
       this.#phase = outcome === 'unknown' ? 'unknown' : 'failed';
       this.#failure = `${outcome === 'unknown' ? 'Outcome unknown' : 'Not done'}: ${this.name}. ${message}`;
       return outcome === 'unknown' ? undefined : message;
@@ -90,7 +94,7 @@ export class Operation {
         return { level: 'waiting', text: missing };
     }
     // The node's reason describes an outage that is over.
-    if (this.#phase === 'failed' && this.#before.hasQuorum !== 'yes' && cluster?.hasQuorum === 'yes')
+    if (this.#wasUnavailable && this.#before.hasQuorum === 'no' && cluster?.hasQuorum === 'yes')
       this.#failure = `Not done: ${this.name}. The cluster had no quorum then.`;
     if (this.#phase === 'failed' || this.#phase === 'unknown')
       return { level: 'problem', text: this.#failure };

@@ -1,6 +1,6 @@
 // The token stays in this tab until the tab is closed. A duplicated tab has a copy of it, with the same id.
 
-/** A tab that the browser has put to sleep must still find its id among those that have ended. */
+/** The number of ended sign-ins that are remembered, so that a suspended tab still finds its id. */
 const maxEnded = 200;
 
 /** @returns {string[]} */

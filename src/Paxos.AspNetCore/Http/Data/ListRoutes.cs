@@ -43,7 +43,7 @@ internal sealed class ListRoutes(Func<IPaxos> paxos)
         if (paxos() is ILeaseSource { Leases: null })
             return Problem.NoLeases();
         var page = await LeaseLists.ListAsync(paxos(), kind, name ?? prefix, after, name is null ? limit : 1, context.RequestAborted);
-        // A name comes before all others that begin with it, and the user may lack the permission for those.
+        // The exact name sorts first. A longer name is dropped, because the user may lack the permission to read it.
         if (name is not null)
             page = new LeasePage([.. page.Items.Where(item => item.Name == name)], Next: null);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Name.Length + item.Value.Length + item.Waiters.Sum(waiter => waiter.Length)));

@@ -10,14 +10,12 @@ const maxPlaces = 20;
 const sameDeadlineMs = 2000;
 
 /**
- * Says what has happened to a register: to its value, its time to live and its session.
+ * Says how two versions of a register differ: in the time to live, the session and the value.
  * @param {Register} old The register that the visitor has begun with.
  * @param {Register} now
  * @returns {HTMLElement[]}
  */
 export function conflictOf(old, now) {
-  if (now.version === 0)
-    return [h('p', { class: 'problem' }, 'The register was deleted, or has expired.')];
   const isSameDeadline = old.expiresAt === now.expiresAt || Math.abs((old.expiresAt ?? NaN) - (now.expiresAt ?? NaN)) < sameDeadlineMs;
   const sentences = [
     !isSameDeadline && (now.expiresAt === undefined ? 'It has no time to live any more.'
@@ -25,11 +23,7 @@ export function conflictOf(old, now) {
     old.session !== now.session && (now.session === undefined ? `It does not end with session ${old.session} any more.`
       : `It ends with session ${now.session} now.`),
   ];
-  return [
-    h('p', { class: 'problem' }, `${old.version ? 'Somebody has changed it.' : 'This key is taken.'} It has version ${now.version} now.`),
-    ...sentences.flatMap((sentence) => sentence ? h('p', {}, sentence) : []),
-    ...valueChangesOf(old, now),
-  ];
+  return [...sentences.flatMap((sentence) => sentence ? h('p', {}, sentence) : []), ...valueChangesOf(old, now)];
 }
 
 /**

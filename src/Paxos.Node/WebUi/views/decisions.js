@@ -29,10 +29,11 @@ export function mount(root, app) {
   const name = h('input', { id: 'decision', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono', oninput: reset });
   const answer = h('div', { role: 'status', class: 'answer' });
   const target = h('label', { for: 'proposal' });
-  const value = h('textarea', { id: 'proposal', required: true, rows: 3, spellcheck: 'false', class: 'mono' });
+  const value = h('textarea', { id: 'proposal', required: true, rows: 3, spellcheck: 'false', class: 'mono', oninput: showSpaces });
   const text = exactText(value);
+  const spaces = h('p', { class: 'problem', role: 'status' });
   const send = h('button', { class: 'primary' }, 'Propose');
-  const proposal = h('form', { class: 'proposal', hidden: true, onsubmit: propose }, target, value, send);
+  const proposal = h('form', { class: 'proposal', hidden: true, onsubmit: propose }, target, value, send, spaces);
   const list = listing(app, 'decisions', {
     Value: (/** @type {{ name: string, value: string }} */ { value }) => value.length > maxShown ? `${value.slice(0, maxShown)}…` : value,
   });
@@ -42,6 +43,11 @@ export function mount(root, app) {
     looking.abort();
     answer.replaceChildren();
     withdraw();
+  }
+
+  function showSpaces() {
+    const padded = Object.entries({ name, proposal: value }).filter(([, field]) => field.value !== field.value.trim());
+    spaces.textContent = padded.map(([what]) => `The ${what} begins or ends with a space or a line break, which counts too.`).join(' ');
   }
 
   function withdraw() {
@@ -71,6 +77,7 @@ export function mount(root, app) {
         return;
       target.replaceChildren('Your proposal for ', code(asked));
       proposal.hidden = send.hidden = false;
+      showSpaces();
     }
   }
 

@@ -1,8 +1,7 @@
 /** @import { ApiError, App } from '../app.js' */
 /** @import { Register } from '../store.js' */
-import { h } from '../dom.js';
+import { h, update } from '../dom.js';
 import { mayLeave, protect } from '../drafts.js';
-import { editable } from '../edits.js';
 import { avoidPointer } from '../gestures.js';
 import { absent, failureOf, isResultOf, mayHaveHappened, once, readRegister, versionOf } from '../store.js';
 import { may } from '../user.js';
@@ -15,8 +14,8 @@ import { live } from './live.js';
 /** @typedef {{ bytes: Uint8Array<ArrayBuffer>, query: string, isKept: boolean, saved: (version: number) => string }} Save */
 
 /**
- * Creates the form that writes and deletes one register. A field that the visitor has not changed follows the stored register, and no answer
- * of a node changes any other field. A write sends what the fields show, and succeeds only for the version that the visitor has seen.
+ * Creates the form that writes and deletes one register. A field that the visitor has not changed follows the stored register. A node's
+ * answer never overwrites a changed field. A write sends what the fields show, and succeeds only for the version that the visitor has seen.
  * @param {App} app
  * @param {Register} register
  * @param {object} owner
@@ -28,7 +27,7 @@ export function editor(app, register, { written, restart, closed }) {
   /** The register that a write replaces. */
   let base = register;
 
-  /** The stored value if it is not text, and the field stands for it. @type {Uint8Array<ArrayBuffer> | undefined} */
+  /** The stored bytes, if they are not text. A save writes them back. @type {Uint8Array<ArrayBuffer> | undefined} */
   let binary;
 
   /** What the fields held when they were last loaded or saved. @type {{ key: string, value?: string }} */
@@ -37,7 +36,7 @@ export function editor(app, register, { written, restart, closed }) {
   /** The saves whose outcome is unknown. At most one of them can replace the base. @type {Save[]} */
   let unconfirmed = [];
 
-  /** The version that the visitor is asked about. @type {number | undefined} */
+  /** The register that the visitor is asked about. @type {Register | undefined} */
   let offered;
 
   let isWriting = false;
@@ -46,7 +45,7 @@ export function editor(app, register, { written, restart, closed }) {
     readonly: base.version > 0, onkeydown: moveToValue, oninput: () => {
       current.end();
       rebase(absent(key.value));
-      follow(base);
+      lifetime.follow(base, false);
     } });
   const value = h('textarea', { id: 'value', rows: 8, spellcheck: 'false', class: 'mono' });
   const text = exactText(value);
@@ -54,9 +53,12 @@ export function editor(app, register, { written, restart, closed }) {
   const lifetime = lifetimeFields();
   const store = h('button', { class: 'primary' }, 'Save');
   const remove = h('button', { type: 'button', class: 'danger', onclick: confirmDelete }, 'Delete');
-  const [news, conflict, age] = [h('div', { role: 'status' }), h('div', { role: 'status' }), h('p', { class: 'muted' })];
-  const limit = h('p', { class: 'muted' });
-  // The texts that come and go stand below the buttons, so that they move no button.
+  const [news, age, limit] = [h('div', { role: 'status' }), h('p', { class: 'muted' }), h('p', { class: 'muted' })];
+  const [change, details] = [h('p', { class: 'problem', role: 'status' }), h('div', { class: 'details' })];
+  const discard = h('button', { type: 'button', onclick: discardMine });
+  const choice = h('div', { class: 'inline' }, h('button', { type: 'button', onclick: keepMine }, 'Keep mine'), discard);
+  const conflict = h('div', { class: 'conflict' }, change, choice, details);
+  // The news and the conflict stand below Save, so that they do not move it.
   const form = h('form', { class: 'panel editor', onsubmit: put, oninput: () => news.querySelector('.saved')?.remove() },
     heading,
     h('label', { for: 'key' }, 'Key'), key,
@@ -73,9 +75,11 @@ export function editor(app, register, { written, restart, closed }) {
     lifetime.show();
     describe();
   });
-  const isUnsaved = () => value.value !== saved.value || (!key.readOnly && key.value !== saved.key) || lifetime.isUnsaved();
+  const isEdited = () => text.read() !== saved.value;
+  const isUnsaved = () => isEdited() || (!key.readOnly && key.value !== saved.key) || lifetime.isUnsaved();
   const release = protect(() => isWriting ? `The write of "${base.key}" has no answer yet.`
-    : isUnsaved() ? `Your changes to "${base.key}" are not saved.` : undefined);
+    : isUnsaved() ? `Your changes to "${base.key}" are not saved.`
+    : offered?.version === 0 && !store.hidden ? `"${base.key}" is gone, and the form has the only copy of its value.` : undefined);
 
   /** @param {Register} now */
   function compare(now) {
@@ -91,7 +95,7 @@ export function editor(app, register, { written, restart, closed }) {
       follow(now);
       rebase(now);
       news.replaceChildren(h('p', { class: 'saved' }, `Somebody has written version ${now.version}, which you see now.`));
-    } else if (now.version !== offered) {
+    } else {
       offer(now);
     }
   }
@@ -103,12 +107,12 @@ export function editor(app, register, { written, restart, closed }) {
   function follow(now) {
     lifetime.follow(now, false);
     // If the register is gone, the form has the only copy of its value.
-    if (value.value !== saved.value || (now.version === 0 && key.readOnly))
+    if (isEdited() || now.version === 0)
       return;
     const stored = textOf(now.bytes);
     binary = stored === null ? now.bytes : undefined;
     text.load(stored ?? '');
-    saved = { ...saved, value: value.value };
+    saved = { ...saved, value: text.read() };
     describe();
   }
 
@@ -122,7 +126,7 @@ export function editor(app, register, { written, restart, closed }) {
   }
 
   function describe() {
-    const [isGone, mayWrite] = [offered === 0, may(app.user, 'write', base.key)];
+    const [isGone, mayWrite] = [offered?.version === 0, may(app.user, 'write', base.key)];
     const wanted = base.version === 0 ? ['New register']
       : ['Register ', h('code', { class: 'exact' }, base.key), isGone ? ' is gone' : `, version ${base.version}`];
     // Replacing the same text would end the visitor's selection.
@@ -130,6 +134,7 @@ export function editor(app, register, { written, restart, closed }) {
       heading.replaceChildren(...wanted);
     remove.hidden = base.version === 0 || isGone || !mayWrite;
     store.hidden = store.disabled = !mayWrite && base.key !== '';
+    choice.hidden = store.hidden;
     limit.textContent = store.hidden ? `You have no permission to write "${base.key}".` : '';
     value.readOnly = key.readOnly && !mayWrite && !isUnsaved();
     lifetime.setReadOnly(value.readOnly);
@@ -148,8 +153,8 @@ export function editor(app, register, { written, restart, closed }) {
   /** @param {Event} event */
   function put(event) {
     event.preventDefault();
-    const sent = { key: base.key, value: value.value };
-    const bytes = binary ?? new TextEncoder().encode(text.read());
+    const sent = { key: base.key, value: text.read() };
+    const bytes = binary ?? new TextEncoder().encode(sent.value);
     const ending = lifetime.toWrite();
     /** @type {Save} */
     const save = { bytes, query: ending.query, isKept: ending.isKept && base.version > 0, saved(version) {
@@ -159,9 +164,8 @@ export function editor(app, register, { written, restart, closed }) {
         saved = { key: sent.key };
         return `Saved "${sent.key}" as version ${version}.`;
       }
-      ending.saved();
       key.readOnly = true;
-      rebase({ ...base, version, bytes });
+      rebase({ ...ending.saved(), key: sent.key, version, bytes });
       return isUnsaved() ? `Version ${version} is saved, but not what you have typed since.` : `Saved as version ${version}.`;
     } };
     write(save, (response) => save.saved(versionOf(response)));
@@ -203,7 +207,7 @@ export function editor(app, register, { written, restart, closed }) {
       const isConflict = /** @type {ApiError} */ (error).status === 412;
       outcome.append(!isConflict ? failureOf(error, nothing)
         : save && unconfirmed.length > 0 ? `"${name}" has changed, perhaps by your earlier save.`
-        : `${nothing} "${name}" ${version ? 'has changed since you loaded it' : 'exists already'}.`);
+        : `${nothing} "${name}" ${version ? 'has changed or ended since you loaded it' : 'exists already'}.`);
       mayExist = base.key === name && (isConflict || mayHaveHappened(error));
       if (save && mayExist && !isConflict)
         unconfirmed.push(save);
@@ -223,37 +227,43 @@ export function editor(app, register, { written, restart, closed }) {
    * @param {Register} now
    */
   function offer(now) {
-    offered = now.version;
-    follow(now);
+    const isFirst = offered === undefined;
+    offered = now;
+    // The fields of a new register are all the visitor's own.
+    if (key.readOnly)
+      follow(now);
     describe();
     news.querySelector('.saved')?.remove();
-    const discard = h('button', { type: 'button', onclick: () => discardMine(now) },
-      now.version ? 'Discard mine and take this one' : 'Discard my text');
-    const keep = h('button', { type: 'button', onclick: () => keepMine(now) }, 'Keep mine');
-    conflict.replaceChildren(...conflictOf(base, now), store.hidden ? '' : h('div', { class: 'inline' }, keep, discard));
-    avoidPointer(discard);
+    update(change, h('p', { class: 'problem', role: 'status' }, now.version === 0 ? 'The register was deleted, or has expired.'
+      : `${base.version ? 'Somebody has changed it.' : 'This key is taken.'} It has version ${now.version} now.`));
+    update(details, h('div', { class: 'details' }, ...now.version === 0 ? [] : conflictOf(base, now)));
+    update(discard, h('button', { type: 'button' }, now.version ? 'Discard mine and take this one' : 'Discard my text'));
+    conflict.hidden = false;
+    if (isFirst)
+      avoidPointer(discard);
   }
 
   function withdraw() {
     offered = undefined;
-    conflict.replaceChildren();
+    conflict.hidden = true;
     describe();
   }
 
-  /** @param {Register} now */
-  function discardMine(now) {
-    if (confirm(`Discard the text in the form for "${base.key}"? It is not stored anywhere.`))
-      restart(current.fact.last ?? now);
+  function discardMine() {
+    if (offered && confirm(`Discard the text in the form for "${base.key}"? It is not stored anywhere.`))
+      restart(offered);
   }
 
-  /**
-   * Changes only the version that a save replaces. The fields stay as they are.
-   * @param {Register} now
-   */
-  function keepMine(now) {
-    const stored = now.version === 0 ? null : textOf(now.bytes);
-    if (now.version === 0 || value.value !== saved.value)
-      saved = { key: saved.key, value: stored === null ? undefined : editable(stored) };
+  /** Changes only the version that a save replaces. The visitor's changes stay as they are. */
+  function keepMine() {
+    const now = offered ?? base;
+    if (key.readOnly)
+      follow(now);
+    else
+      lifetime.impose(now);
+    // From now on, the value counts as changed, even if the visitor restores an earlier text.
+    if (now.version === 0 || !key.readOnly || isEdited())
+      saved = { key: saved.key };
     rebase(now);
     news.replaceChildren(now.version ? 'Your changes are still here. Save them to replace the stored register.'
       : 'Your text is still here. Check its time to live, and save it to create the register again.');
@@ -277,5 +287,6 @@ export function editor(app, register, { written, restart, closed }) {
   rebase(register);
   if (register.version > 0)
     current.begin();
+  key.setSelectionRange(key.value.length, key.value.length);
   return { element: form, end, focus: () => (register.version ? value : key).focus() };
 }

@@ -7,22 +7,38 @@ import { editable, withEdits, withPaste } from '../edits.js';
 export function exactText(area) {
   let [mark, original] = ['', ''];
 
-  /** True if pasted lines are to end like those of the loaded text around them. */
+  /** True if new lines are to end like those of the loaded text around them. */
   let hasOwnEnds = false;
 
-  // With the space, a pasted byte order mark stays an ordinary character.
+  /** What an undo can bring back, by the text that the area showed. @type {Map<string, [mark: string, original: string]>} */
+  const earlier = new Map();
+
+  // The leading space keeps withEdits from taking a pasted byte order mark for that of the text.
   const body = () => withEdits(` ${original}`, ` ${area.value}`).slice(1);
+  const remember = () => earlier.set(area.value, [mark, body()]);
 
   area.addEventListener('paste', ({ clipboardData }) => {
     const { selectionStart: start, selectionEnd: end, value } = area;
     const pasted = clipboardData?.getData('text/plain');
     if (!pasted || area.readOnly)
       return;
+    remember();
     if (end - start === value.length && pasted.startsWith(mark))
       mark = '';
     hasOwnEnds &&= end - start < value.length;
     if (!hasOwnEnds)
       original = withPaste(body(), start, end, pasted);
+  });
+  area.addEventListener('beforeinput', ({ inputType }) => {
+    if (inputType !== 'insertFromPaste' && (inputType.startsWith('history') || area.selectionStart !== area.selectionEnd))
+      remember();
+  });
+  area.addEventListener('input', (event) => {
+    const undone = /** @type {InputEvent} */ (event).inputType?.startsWith('history') && earlier.get(area.value);
+    if (undone)
+      [mark, original] = undone;
+    else if (!hasOwnEnds)
+      original = body();
   });
 
   return {
@@ -32,8 +48,10 @@ export function exactText(area) {
       original = text.slice(mark.length);
       hasOwnEnds = /[\r\n]/.test(original);
       // An assignment would move the caret, even if the text is the same.
-      if (area.value !== editable(text))
-        area.value = editable(text);
+      if (area.value === editable(text))
+        return;
+      area.value = editable(text);
+      earlier.clear();
     },
 
     read: () => mark + body(),

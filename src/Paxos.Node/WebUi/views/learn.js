@@ -144,7 +144,7 @@ class Learn {
       }
       await this.#followHash();
     } catch (error) {
-      this.#isLoaded = false;
+      this.#isLoaded = !(error instanceof ApiError && [0, 429, 503].includes(error.status));
       this.#fail(error);
     }
   }
@@ -417,7 +417,10 @@ class Learn {
   #fail(error) {
     if (this.#ended.signal.aborted)
       return;
-    this.#problem.textContent = error instanceof Error ? error.message : String(error);
+    const text = error instanceof Error ? error.message : String(error);
+    if (text === this.#problem.textContent)
+      return;
+    this.#problem.textContent = text;
     this.#problem.dataset.status = error instanceof ApiError ? String(error.status) : '';
     this.#problem.scrollIntoView({ block: 'nearest' });
   }

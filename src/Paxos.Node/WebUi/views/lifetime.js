@@ -11,32 +11,33 @@ export function lifetimeFields() {
   /** @type {Pick<Register, 'expiresAt' | 'session'>} */
   let stored = {};
 
-  /** The visitor's changes that are not saved. The session is null if the register is to leave it. @type {{ ttl?: string, session?: null }} */
+  /** The visitor's changes that are not saved: a time to live, and the session to leave. @type {{ ttl?: string, left?: number }} */
   let changes = {};
 
   /** The time to live that the visitor has typed for the last save. Empty: there was none, or somebody has written since. */
   let savedTtl = '';
 
-  /** True from the save of a typed time to live until the node has told the deadline. */
-  let isAwaited = false;
+  /** True while the field shows `savedTtl`, because the node has not told the deadline yet, or because the register is gone. */
+  let showsSaved = false;
 
   const ttl = h('input', { id: 'ttl', autocomplete: 'off', spellcheck: 'false', oninput: () => changes = { ...changes, ttl: ttl.value } });
   const keepsSession = h('input', { type: 'checkbox', onchange: () => {
-    changes = { ...changes, session: keepsSession.checked ? undefined : null };
+    changes = { ...changes, left: keepsSession.checked ? undefined : stored.session };
     show();
   } });
   const sessionText = h('span');
   const sessionLabel = h('label', {}, keepsSession, sessionText);
 
-  const session = () => changes.session === null ? undefined : stored.session;
+  const session = () => stored.session === changes.left ? undefined : stored.session;
+  const typed = () => changes.ttl ?? (showsSaved ? savedTtl : undefined);
+  const isUnsaved = () => changes.ttl !== undefined || session() !== stored.session;
 
   function show() {
     sessionLabel.hidden = stored.session === undefined;
     sessionText.textContent = ` Delete it when session ${stored.session} ends`;
     keepsSession.checked = session() !== undefined;
     ttl.placeholder = keepsSession.checked ? 'when its session ends' : 'never';
-    const left = changes.ttl ?? (isAwaited ? savedTtl
-      : stored.expiresAt === undefined ? '' : timeLeft(remainingMs(stored.expiresAt, Date.now())));
+    const left = typed() ?? (stored.expiresAt === undefined ? '' : timeLeft(remainingMs(stored.expiresAt, Date.now())));
     if (left === ttl.value)
       return;
     // The visitor may be about to type.
@@ -50,8 +51,7 @@ export function lifetimeFields() {
     elements: [h('label', { for: 'ttl' }, 'Delete it after (seconds, or 5m, 1h)'), ttl, sessionLabel],
 
     show,
-
-    isUnsaved: () => changes.ttl !== undefined || changes.session === null,
+    isUnsaved,
 
     /** @param {boolean} isReadOnly */
     setReadOnly(isReadOnly) {
@@ -61,36 +61,42 @@ export function lifetimeFields() {
     /**
      * Shows the stored register in the fields that the visitor has not changed.
      * @param {Register} now
-     * @param {boolean} isOwn True if it is the version that the form has loaded or saved.
+     * @param {boolean} isSameVersion True if the form has loaded or saved this version.
      */
-    follow(now, isOwn) {
-      // The register is gone, so only the time that the visitor has typed can give it a deadline again.
-      if (now.version === 0 && savedTtl)
-        changes = { ...changes, ttl: changes.ttl ?? savedTtl };
-      if (!isOwn)
+    follow(now, isSameVersion) {
+      if (now.version > 0 && !isSameVersion)
         savedTtl = '';
-      [stored, isAwaited] = [now, false];
+      [stored, showsSaved] = [now, now.version === 0];
+      show();
+    },
+
+    /**
+     * Takes the fields as they are for the visitor's changes to another register.
+     * @param {Register} other
+     */
+    impose(other) {
+      [stored, changes] = [other, { ttl: ttl.value, left: other.session }];
       show();
     },
 
     /** Returns the lifetime in the fields as the query of a write, and a function to call after its success. */
     toWrite() {
-      const [sent, { expiresAt }, id] = [changes, stored, session()];
-      const time = sent.ttl !== undefined || isAwaited ? ttlOf(sent.ttl ?? savedTtl)
-        : expiresAt === undefined ? '' : String(remainingMs(expiresAt, Date.now()) / 1000);
+      const [sent, text, { expiresAt }, id] = [changes, typed(), stored, session()];
+      const time = text !== undefined ? ttlOf(text) : expiresAt === undefined ? '' : String(remainingMs(expiresAt, Date.now()) / 1000);
       const query = String(new URLSearchParams({ ...time && { ttl: time }, ...id !== undefined && { session: String(id) } }));
       return {
         query,
 
         /** True if the register has a lifetime that the visitor has not changed. The node can keep that exactly. */
-        isKept: query !== '' && sent.ttl === undefined && sent.session !== null,
+        isKept: query !== '' && !isUnsaved(),
 
+        /** Returns what is known about the lifetime of the saved register. */
         saved() {
-          savedTtl = sent.ttl ?? savedTtl;
-          isAwaited ||= sent.ttl !== undefined;
-          stored = { expiresAt: sent.ttl === undefined ? expiresAt : undefined, session: id };
-          changes = { ...changes.ttl !== sent.ttl && { ttl: changes.ttl }, ...changes.session !== sent.session && { session: changes.session } };
+          [savedTtl, showsSaved] = [text ?? savedTtl, text !== undefined];
+          stored = { expiresAt: showsSaved ? undefined : expiresAt, session: id };
+          changes = { ...changes, ...changes.ttl === sent.ttl && { ttl: undefined } };
           show();
+          return stored;
         },
       };
     },

@@ -165,7 +165,7 @@ export function mount(root, app) {
     if (question?.dialog.open)
       question.show();
     add.disabled = !mayChange;
-    adding.hidden = !isAdmin && typed() === '';
+    adding.hidden = (!isAdmin || !cluster) && typed() === '';
     table.hidden = !cluster;
     update(rows, h('tbody', {}, ...(cluster?.members ?? []).map((member) => {
       /** @type {Action[]} */

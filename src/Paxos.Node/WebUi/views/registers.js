@@ -6,7 +6,7 @@ import { mayLeave } from '../drafts.js';
 import { Fact } from '../knowledge.js';
 import { changesBetween } from '../lists.js';
 import { absent, readRegister } from '../store.js';
-import { mayAll } from '../user.js';
+import { may, mayAll, stemOf } from '../user.js';
 import { preview, timeLeft, valueOf } from '../values.js';
 import { editor } from './editor.js';
 import { pages } from './pages.js';
@@ -35,7 +35,7 @@ export function mount(root, app) {
   const news = h('p', { role: 'status' });
   const changes = h('ol', { class: 'events' });
   const mounted = new AbortController();
-  const create = h('button', { class: 'primary', onclick: () => edit(absent(list.prefix.value)) }, 'New register');
+  const create = h('button', { class: 'primary', onclick: () => edit(absent(newKey())) }, 'New register');
   const purge = h('button', { class: 'danger', hidden: true,
     onclick: () => confirmPurge(app, list.prefix.value, list.refresh, mounted.signal) }, 'Delete all of these');
   const list = pages(app, {
@@ -60,6 +60,11 @@ export function mount(root, app) {
   });
   list.prefix.placeholder = 'all keys';
   list.rows.addEventListener('click', (e) => open(/** @type {HTMLElement} */ (e.target).dataset.key));
+
+  /** Returns the beginning of a key that the visitor may write. */
+  function newKey() {
+    return may(app.user, 'write', list.prefix.value) ? list.prefix.value : stemOf(app.user?.write[0] ?? '');
+  }
 
   /** @param {string | undefined} key */
   async function open(key) {

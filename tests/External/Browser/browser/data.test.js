@@ -190,7 +190,7 @@ test('A save reports whether it may have happened', async () => {
   assert.ok(await button('Keep mine').isHidden());
 });
 
-test('After a conflict, a save writes the typed key, and the lifetime of the register with that key', async () => {
+test('After a conflict, a new register has the key and the lifetime in the form', async () => {
   const { id } = await (await api('sessions?timeout=1h', 'POST')).json();
   await api(`registers/taken?ttl=1h&session=${id}`, 'PUT', 'x'.repeat(600));
   const { page, button, see, key, value, ttl } = await open();
@@ -212,10 +212,8 @@ test('After a conflict, a save writes the typed key, and the lifetime of the reg
   await button('Keep mine').click();
   await button('Save').click();
   await see('Saved as version');
-  const taken = await stored('taken');
-  assert.deepEqual([taken?.text, Number(taken?.ttl) > 3000, taken?.session], ['mine', true, String(id)]);
+  assert.deepEqual(await stored('taken'), { text: 'mine', ttl: null, session: null });
 
-  await page.getByLabel(`Delete it when session ${id} ends`).uncheck();
   for (const text of ['first', 'second']) {
     await value.fill(text);
     assert.equal(await page.getByText('Saved as version').count(), 0);
@@ -265,6 +263,16 @@ test('Fields that the visitor has not changed follow the register, and a conflic
   await see('Saved as version');
   const now = await stored('follows');
   assert.deepEqual([now?.text, Number(now?.ttl) > 3600], ['theirs', true]);
+
+  // Neither the time of an earlier save nor an undone edit counts as a change.
+  await value.fill('undone');
+  await api('registers/follows', 'DELETE');
+  await see('Register follows is gone');
+  await api('registers/follows', 'PUT', 'permanent');
+  await see('Somebody has changed it.');
+  assert.equal(await ttl.inputValue(), '');
+  await value.fill('theirs');
+  await page.waitForFunction(() => document.querySelector('textarea')?.value === 'permanent');
   await api(`sessions/${id}`, 'DELETE');
 });
 
@@ -296,7 +304,7 @@ test('Neither a resting pointer nor a held key discards text', async () => {
 });
 
 test('A decision and a new register have exactly the pasted bytes', async () => {
-  const { page, button, see, key, value } = await open('data/decisions');
+  const { page, button, see, prefix, value } = await open('data/decisions');
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   const bytesAt = async (/** @type {string} */ path) => Buffer.from(await (await api(path)).arrayBuffer());
   const paste = async (/** @type {string} */ text) => {
@@ -314,11 +322,26 @@ test('A decision and a new register have exactly the pasted bytes', async () => 
     assert.deepEqual(await bytesAt(`decisions/pasted/${i}`), Buffer.from(text));
   }
 
+  await page.getByLabel('Name', { exact: true }).fill('pasted/again');
+  await button('Look').click();
+  await page.getByLabel('Your proposal for pasted/again').focus();
+  await paste('a\r\nb');
+  await page.keyboard.press('ControlOrMeta+A');
+  await page.keyboard.type('x\ny\n');
+  await see('The proposal begins or ends with a space or a line break');
+  await button('Propose').click();
+  await see('Your value is decided for pasted/again');
+  assert.deepEqual(await bytesAt('decisions/pasted/again'), Buffer.from('x\ny\n'));
+
   await page.getByRole('link', { name: 'Registers' }).click();
+  await prefix.fill('pas');
   await button('New register').click();
-  await key.fill('pasted');
+  await page.keyboard.type('ted');
   await value.focus();
   await paste(texts[1]);
+  await page.keyboard.press('ControlOrMeta+A');
+  await paste('other\ntext');
+  await page.keyboard.press('ControlOrMeta+Z');
   await button('Save').click();
   await see('Saved as version');
   assert.deepEqual(await bytesAt('registers/pasted'), Buffer.from(texts[1]));
@@ -326,7 +349,7 @@ test('A decision and a new register have exactly the pasted bytes', async () => 
 
 test('A list keeps its prefix across the tabs and the focus across its pages, and explains a prefix that is too long', async () => {
   await put(...Array.from({ length: 60 }, (_, i) => `turn/${i + 10}`));
-  const { page, button, see, prefix } = await open('data/?registers.prefix=turn/');
+  const { page, button, prefix } = await open('data/?registers.prefix=turn/');
   await button('turn/10').waitFor();
   await button('Next').press('Enter');
   await button('turn/69').waitFor();
@@ -337,7 +360,7 @@ test('A list keeps its prefix across the tabs and the focus across its pages, an
   assert.equal(await prefix.inputValue(), 'turn/');
 
   await prefix.fill('x'.repeat(600));
-  await see('512');
+  await page.getByRole('alert').getByText('512').waitFor();
   assert.doesNotMatch(await page.getByRole('alert').innerText(), /Parameter/);
 });
 

@@ -233,6 +233,26 @@ test('Signing out ends the copies of the tab, but no other sign-in', async () =>
   await page.context().close();
 });
 
+test('A copy that keeps unsaved text after a sign-out sends nothing as the user of the certificate', async () => {
+  const { page } = await open({ clientCertificates: [{ origin: url, certPath: file('admin.pem'), keyPath: file('admin.pem') }] });
+  await page.getByText('Signed in as admin').waitFor();
+  await page.evaluate((token) => sessionStorage.setItem('token', token), tokens.shop);
+  await page.reload();
+  await page.getByText('Signed in as shop').waitFor();
+  const [copy] = await Promise.all([page.waitForEvent('popup'), page.evaluate(() => void window.open(location.href))]);
+  await typeDraft(copy);
+  /** @type {string[]} */
+  const anonymous = [];
+  copy.on('request', (request) => request.url().includes('/v1/') && !request.headers().authorization && anonymous.push(request.url()));
+
+  await page.getByRole('button', { name: 'Sign out' }).click();
+  // The list has tried to poll by the time that its rows are outdated.
+  await copy.locator('tbody.outdated').waitFor({ state: 'attached' });
+
+  assert.deepEqual(anonymous, []);
+  await page.context().close();
+});
+
 test('A client certificate signs in without a token, also if a wrong one is stored', async () => {
   const { page } = await open({ clientCertificates: [{ origin: url, certPath: file('admin.pem'), keyPath: file('admin.pem') }] });
   const account = page.getByText('Signed in as admin by the browser’s certificate. Administers all keys');

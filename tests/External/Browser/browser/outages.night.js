@@ -68,7 +68,7 @@ test('A partition between running nodes is shown as such, and its refusals go wi
   relay.setCut(false);
   await page.getByText('All nodes that are up hear each other.').waitFor();
   await operate.getByText('All 3 voters are connected.').waitFor();
-  assert.equal(await operate.locator('#healing .problem').innerText(), '');
+  await operate.locator('#healing .problem', { hasText: /./ }).waitFor({ state: 'detached' });
 });
 
 test('A node that waits to join speaks only for itself, and a page that no node admits links to the others', async (context) => {

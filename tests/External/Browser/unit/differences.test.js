@@ -15,6 +15,8 @@ test('The differences of two texts are only the changed places', () => {
     [long, long.replace('line 7\n', 'LINE 7\n').replace('line 400', 'line 400!'), 'line>LINE >!'],
     ['x'.repeat(700), `${'x'.repeat(700)}y`, '>y'],
     ['a\r\nb', 'a\nb', '\r>'],
+    [`a${long}b${long}c`, `A${long}B${long}C`, 'a>A b>B c>C'],
+    ['x😀', 'y😀', 'x>y'],
     ['a😀b', 'a😁b', '😀>😁'],
     ['a𐀀b', 'a😀b', '𐀀>😀'],
   ])

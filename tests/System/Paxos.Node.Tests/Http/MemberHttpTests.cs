@@ -122,7 +122,8 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
         var run = await CommandLineRun.Of("init", "--endpoints", $"{server.Url},{server.Url}");
 
         Assert.Equal((0, 2), (run.ExitCode, members.Asked.Count));
-        Assert.Contains("which may have founded it", run.Output, StringComparison.Ordinal);
+        Assert.Equal("the cluster exists", run.Output.Trim());
+        Assert.Contains("may have founded the cluster", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
