@@ -17,7 +17,7 @@ jobs:
       matrix:
         include:
           - name: quick
-            steps: audit first-tier lint runner alerts format structure recorded-bugs protocol models simulators released-examples
+            steps: audit first-tier lint runner alerts format structure layers recorded-bugs protocol models simulators released-examples
           - name: specs
             steps: actors coordination hosting testkit testkit-cluster repeated-seed zookeeper quick-specs-on-raft main-specs-on-sql
           - name: processes

@@ -25,7 +25,7 @@ internal static class InitCommand
             : mayHaveOrdered ? "the cluster exists"
             : "the cluster exists already");
         if (!result.Founded && mayHaveOrdered)
-            await run.Error.WriteLineAsync("This command may have founded the cluster, because the outcome of its first attempt is unknown.");
+            await run.Error.WriteLineAsync("This command may have founded the cluster, because its first attempt had an unknown outcome.");
         else if (!result.Founded && outcome.Endpoint!.IsLoopback)
             await run.Error.WriteLineAsync("If all founders are on loopback, they found their cluster at their start, and need no order.");
         return ExitCode.Done;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Paxos.Node.Tests.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 

@@ -1,5 +1,4 @@
 using Paxos.Node.Cli;
-using Paxos.Node.Tests.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 

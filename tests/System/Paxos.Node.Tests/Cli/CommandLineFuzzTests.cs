@@ -1,6 +1,6 @@
 using Paxos.Fuzzing;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 /// <summary>Whatever the arguments are, the program ends with a documented exit code and without a stack trace.</summary>
 [Trait("Tier", "ci")]

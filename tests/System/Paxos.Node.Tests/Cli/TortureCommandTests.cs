@@ -1,7 +1,7 @@
 using Paxos.Node.Cli;
 using Paxos.Verification.Simulation;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 public sealed class TortureCommandTests
 {

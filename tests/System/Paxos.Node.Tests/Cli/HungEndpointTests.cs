@@ -5,7 +5,7 @@ using Paxos.Node.Http;
 using Paxos.Node.Tests.Http;
 using Paxos.Node.Tests.Processes;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 /// <summary>The first endpoint accepts connections and never answers. It gets only a probe, and the second endpoint serves.</summary>
 [Trait("Tier", "ci")]

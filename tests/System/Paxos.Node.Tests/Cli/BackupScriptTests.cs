@@ -5,7 +5,7 @@ using Paxos.Node.Tests.Compatibility;
 using Paxos.Node.Tests.Http;
 using Paxos.TestKit.Clusters;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 /// <summary>Backups in pipes and under fixed names. The nodes are stand-ins, which send a backup of a release.</summary>
 public sealed class BackupScriptTests : IAsyncLifetime, IDisposable

@@ -1,7 +1,7 @@
 using System.Collections;
 using Paxos.Node.Hosting;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.NodeSettings;
 
 public sealed class ForeignVariablesTests
 {

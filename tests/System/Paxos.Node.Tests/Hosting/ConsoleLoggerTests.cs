@@ -3,7 +3,7 @@ using Paxos.Actors;
 using Paxos.Actors.Reports;
 using Paxos.Node.Hosting;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Hosting;
 
 public sealed class ConsoleLoggerTests
 {

@@ -1,7 +1,6 @@
 using Paxos.Node.Cli;
-using Paxos.Node.Tests.Cli;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 /// <summary>A mistake leads to exit code 2, and to a line that says how to correct it.</summary>
 public sealed class CommandLineTests

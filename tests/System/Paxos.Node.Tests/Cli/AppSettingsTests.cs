@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using Paxos.Node.Cli;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 /// <summary>What <c>lock</c> and <c>bench</c> take from the status of their endpoint. It need not say whether it uses TLS.</summary>
 public sealed class AppSettingsTests

@@ -5,7 +5,7 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 /// <summary>Restore and recover work with directories as operators have them.</summary>
 public sealed class NewDirectoryTests : IAsyncLifetime, IDisposable

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.NodeSettings;
 
 public sealed class HostPortTests
 {

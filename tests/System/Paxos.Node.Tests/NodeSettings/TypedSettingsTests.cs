@@ -4,7 +4,7 @@ using Paxos.Node.Hosting;
 using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.NodeSettings;
 
 /// <summary>Variables, options and files as people write them.</summary>
 public sealed class TypedSettingsTests : IDisposable

@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Node.Hosting;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Hosting;
 
 public sealed class UntrustedSystemTests
 {

@@ -1,7 +1,7 @@
 using Paxos.Node.Http;
 using Paxos.Node.Tests.Http;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 /// <summary>A command that names its cluster sends nothing to a node of another one.</summary>
 public sealed class ClusterOptionTests : IAsyncLifetime

@@ -1,7 +1,7 @@
 using Paxos.Node.Hosting;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.NodeSettings;
 
 public sealed class NodeFileTests : IDisposable
 {

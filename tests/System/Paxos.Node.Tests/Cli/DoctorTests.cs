@@ -7,7 +7,7 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 public sealed class DoctorTests : IDisposable
 {

@@ -4,7 +4,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Node.Tests.Http;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 public sealed class RegisterCommandTests : TwoServers
 {

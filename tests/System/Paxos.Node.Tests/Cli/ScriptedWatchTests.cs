@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 /// <summary>The CLI's watch meets nodes that answer from a script.</summary>
 public sealed class ScriptedWatchTests

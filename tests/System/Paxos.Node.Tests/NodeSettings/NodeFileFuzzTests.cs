@@ -2,7 +2,7 @@ using System.Text;
 using Paxos.Fuzzing;
 using Paxos.Node.Hosting;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.NodeSettings;
 
 /// <summary>
 /// Whatever a node file contains, the result is a configuration or a <see cref="UsageException"/>, which names a wrong setting.

@@ -1,6 +1,6 @@
 using Paxos.Node.Hosting;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.NodeSettings;
 
 public sealed class EnvironmentSettingsTests
 {

@@ -5,7 +5,7 @@ using Paxos.Node.Cli;
 using Paxos.Node.Tests.Http;
 using Paxos.Node.Tests.Processes;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 /// <summary>Tests <c>paxos bench</c> with stand-ins for the registers of two nodes.</summary>
 public sealed class BenchTests : TwoServers

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Akka.Event;
 using Paxos.Node.Hosting;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Hosting;
 
 public sealed class NodeLogTests
 {

@@ -1,7 +1,7 @@
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 public sealed class StatusTableTests
 {

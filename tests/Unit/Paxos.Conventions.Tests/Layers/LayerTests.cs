@@ -1,8 +1,9 @@
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Paxos.Verification.Tests.SeededBugs;
 
-namespace Paxos.Verification.Tests.Layers;
+namespace Paxos.Conventions.Tests.Layers;
 
 /// <summary>
 /// At every depth of a project, sibling folders depend on each other in one direction. The loose files of a project count as one folder.
@@ -37,8 +38,8 @@ public sealed class LayerTests
     [MemberData(nameof(Projects))]
     public void No_two_folders_depend_on_each_other(string project)
     {
-        var sources = new ProjectSources(project, project == "Paxos.Node" ? "paxos" : project, OutputKind.ConsoleApplication);
-        var uses = Uses(sources.Compilation, sources.Sources);
+        var sources = SourceFile.All.Where(file => file.Project == project).Select(file => file.Tree).ToList();
+        var uses = Uses(BuiltProject.Compile(project, sources), sources);
         var cycles = FolderCycles(uses).ToList();
 
         Assert.NotEmpty(uses);
@@ -54,7 +55,7 @@ public sealed class LayerTests
 
         Assert.Equal(
             [$"{parent}A -> {parent}B: B", $"{parent}B -> {parent}C: C", $"{parent}C -> {parent}A: A"],
-            FolderCycles(Uses(PatchedSources.Compilation("Planted", files, []), files)));
+            FolderCycles(Uses(CSharpCompilation.Create("Planted", files), files)));
 
         SyntaxTree Planted(string name, string uses) => SourceFile.Parse(
             $"class {name} {{ {uses} other; }}", Path.Combine(Repository.Root, "src", "Planted", parent + name, $"{name}.cs"));

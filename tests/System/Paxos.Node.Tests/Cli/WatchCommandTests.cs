@@ -5,7 +5,7 @@ using Paxos.Actors.Registers;
 using Paxos.Node.Tests.Http;
 using Paxos.Node.Tests.Processes;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 public sealed class WatchCommandTests : TwoServers, IDisposable
 {

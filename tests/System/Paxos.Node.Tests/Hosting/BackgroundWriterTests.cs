@@ -3,7 +3,7 @@ using System.Text;
 using Paxos.Node.Hosting;
 using Paxos.Node.Tests.Processes;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Hosting;
 
 public sealed class BackgroundWriterTests
 {

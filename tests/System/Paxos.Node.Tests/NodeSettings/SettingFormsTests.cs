@@ -14,7 +14,7 @@ using Paxos.Remoting.Security;
 using Paxos.Remoting.Sockets;
 using Paxos.ZooKeeper;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.NodeSettings;
 
 /// <summary>Each setting has a row with its kind. All ordinary forms of that kind give the result of the clean form, and wrong ones are named.</summary>
 [Trait("Tier", "ci")]

@@ -1,7 +1,7 @@
 using Paxos.Node.Http;
 using Paxos.Node.Tests.Http;
 
-namespace Paxos.Node.Tests;
+namespace Paxos.Node.Tests.Cli;
 
 public sealed class BackupCommandTests : IAsyncLifetime, IDisposable
 {
