@@ -19,8 +19,8 @@ internal sealed class StoreWitness
 {
     private readonly Lock gate = new();
 
-    // Only the first report of each peer counts. Later ones say no more about the time before this process, and they might come from a
-    // copy of the cluster.
+    // Only a peer's first report counts, because it has all that the peer knows about this node's earlier processes. A later report
+    // adds nothing to that, and might come from a copy of the cluster.
     private readonly HashSet<NodeId> haveAnnounced = [];
     private readonly HashSet<NodeId> haveCursors = [];
     private ulong? began;

@@ -52,7 +52,7 @@ internal sealed class NodeClient : IDisposable
             response.StatusCode == HttpStatusCode.OK && response.Headers.TryGetValues(DecisionRoute.DecidedHeader, out var decided)
                 ? new Answer.Decided(await response.Content.ReadAsByteArrayAsync(token), decided.Contains(DecisionRoute.Mine))
                 : null,
-        // Without a quorum, this node has not proposed the value, but another value may be decided.
+        // As for a read, "no leader" leaves the result unknown, because another node may have decided the name.
         isWrite: false,
         ct);
 

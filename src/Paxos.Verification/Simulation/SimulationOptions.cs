@@ -263,7 +263,7 @@ internal sealed record SimulationOptions
             Storm = TimeSpan.FromSeconds(15),
             FaultEvery = TimeSpan.FromMilliseconds(random.Next(300, 3000)),
             ChangeEvery = drawn.ChangeEvery * 5,
-            // The successor of a forgotten leader may write only a few slots, and renewals are many.
+            // A long fault needs the next leader to write only a few slots. The renewals of leases would write many.
             LongFaultEvery = null,
             Callers = 2,
             CallEvery = TimeSpan.FromMilliseconds(100),

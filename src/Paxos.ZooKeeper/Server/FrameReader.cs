@@ -105,7 +105,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes, Func<int, bool>? 
         (buffer, start, end) = (next, 0, used);
     }
 
-    // A buffer that is kept between requests does not count, because no backpressure could release it.
+    // Only a large buffer counts against the memory limit. A small one stays with its connection, so waiting would never free it.
     private byte[] Allocate(int length) => tryHold is null || tryHold(length > MaxKeptBytes ? length : 0)
         ? new byte[length]
         : throw new IOException("There is no memory for the request.");

@@ -98,7 +98,7 @@ internal sealed class RangeSurvey
         }
     }
 
-    // Returns how many kept decisions must be newer than all covered ones.
+    // The safety check protects the most recent decisions. Returns how many of them must lie outside the range that is to be retired.
     private long Protected(long all)
     {
         var usual = Math.Clamp(all / 2, 1, ProtectedNewest);

@@ -3,7 +3,7 @@ using Paxos.Protocol;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>Moves the data of an incarnation that is out into a folder of its data directory, so that the node starts empty.</summary>
+/// <summary>Moves the data of a removed or replaced node into a subfolder of its data directory, so that the node starts empty.</summary>
 /// <remarks>
 /// The running node writes a marker, and the next start moves the files. The marker is deleted last, so a start after a crash finishes the
 /// move. Nothing else is deleted, and the folder is a data directory that <c>paxos doctor</c> and <c>paxos recover</c> can read.

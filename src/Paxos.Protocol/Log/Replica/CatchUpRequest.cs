@@ -63,7 +63,8 @@ internal sealed class CatchUpRequest(RetryDelays retry, int burstPages = 1)
     /// <summary>The source has sent all missing entries.</summary>
     public void OnAnswered() => (Source, Timeout) = (default, retry.Base);
 
-    /// <summary>Returns false if the chunk is late. The source may change to another snapshot, with its first chunk.</summary>
+    /// <summary>Counts the chunk and returns true if it is the next one from the source.</summary>
+    /// <remarks>The first chunk of another snapshot begins the transfer again.</remarks>
     public bool TryTake(NodeId from, SnapshotChunk chunk)
     {
         if (from != Source)
