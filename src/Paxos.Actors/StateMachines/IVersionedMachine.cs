@@ -17,7 +17,7 @@ public interface IVersionedMachine<in TCommand>
     /// <summary>
     /// Returns the lowest version that understands the command. Until that version is in force, a call with the command fails with
     /// <see cref="Exceptions.NotAppliedException"/>. Like <c>Refuse</c>, it may look only at the command itself. A command that sets an
-    /// added property or enum member fails with <see cref="ArgumentException"/>, unless this method returns a newer version for it.
+    /// added property or enum member without a version fails in the same way, until all members have that addition.
     /// </summary>
     int VersionOf(TCommand command);
 
