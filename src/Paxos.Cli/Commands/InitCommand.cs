@@ -15,26 +15,14 @@ internal static class InitCommand
     private static async Task<int> RunAsync(ClientRun run, CancellationToken ct)
     {
         using var node = run.Connect();
-        var client = new MemberClient(node);
-        var mayHaveOrdered = false;
-        var outcome = await EndpointRound.RunAsync(node, run.Endpoints, OrderAsync, Search, isRead: false, ct);
+        var outcome = await EndpointRound.RunAsync(node, run.Endpoints, new MemberClient(node).InitAsync, Search, isRead: false, ct);
         if (outcome.Answer is not Answer.Document<InitDocument> { Content: var result })
             return await MembersCommand.FailAsync(run, outcome, "the cluster may still be founded. You can repeat the command:");
-        await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(result, TerminalJson.Indented.InitDocument)
-            : result.Founded ? "founded"
-            : mayHaveOrdered ? "the cluster exists"
-            : "the cluster exists already");
-        if (!result.Founded && mayHaveOrdered)
-            await run.Error.WriteLineAsync("This command may have founded the cluster, because its first attempt had an unknown outcome.");
-        else if (!result.Founded && outcome.Endpoint!.IsLoopback)
+        await run.Output.WriteLineAsync(run.Json
+            ? JsonSerializer.Serialize(result, TerminalJson.Indented.InitDocument)
+            : result.Founded ? "founded" : "the cluster exists already");
+        if (!result.Founded && outcome.Endpoint!.IsLoopback)
             await run.Error.WriteLineAsync("If all founders are on loopback, they found their cluster at their start, and need no order.");
         return ExitCode.Done;
-
-        async Task<Answer> OrderAsync(Uri endpoint, CancellationToken token)
-        {
-            var answer = await client.InitAsync(endpoint, token);
-            mayHaveOrdered |= answer is Answer.Unknown;
-            return answer;
-        }
     }
 }

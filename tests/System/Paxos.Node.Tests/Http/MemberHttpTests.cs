@@ -115,18 +115,6 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Init_does_not_deny_its_own_order_after_an_unknown_outcome()
-    {
-        (members.Mistake, members.IsMistakeOnce) = (new OutcomeUnknownException("The order was taken."), true);
-
-        var run = await CommandLineRun.Of("init", "--endpoints", $"{server.Url},{server.Url}");
-
-        Assert.Equal((0, 2), (run.ExitCode, members.Asked.Count));
-        Assert.Equal("the cluster exists", run.Output.Trim());
-        Assert.Contains("may have founded the cluster", run.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Healing_is_paused_and_resumed_and_a_request_must_say_which()
     {
         using var vague = await PostAsync(MemberRoutes.Healing, "{}");
@@ -214,8 +202,6 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
 
         public Exception? Mistake { get; set; }
 
-        public bool IsMistakeOnce { get; set; }
-
         public async Task<bool> FoundAsync(CancellationToken ct)
         {
             await AnswerAsync("found");
@@ -241,9 +227,7 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
         private Task<ConfigurationStatus> AnswerAsync(string asked)
         {
             Asked.Add(asked.Trim());
-            return Mistake is null || (IsMistakeOnce && Asked.Count > 1)
-                ? Task.FromResult(Now)
-                : Task.FromException<ConfigurationStatus>(Mistake);
+            return Mistake is null ? Task.FromResult(Now) : Task.FromException<ConfigurationStatus>(Mistake);
         }
     }
 }
