@@ -26,15 +26,18 @@ internal static partial class NodeSurface
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{ports[1]}") };
         await Eventually.HoldsAsync(() => IsReadyAsync(http), () => $"The node is not ready:\n{node.Printed}");
 
-        // The node measures durations from the first scrape on, and the exporter caches its answer.
+        // The node measures durations from the first scrape on, and the exporter caches its answer. That first answer can have the end of a
+        // call of the node itself, but not the journal's write for it.
         var scrape = await http.GetStringAsync("/metrics");
         await Eventually.HoldsAsync(
             async () =>
             {
                 using var written = await http.PutAsync("/v1/registers/measured", new StringContent("1"));
-                return (scrape = await http.GetStringAsync("/metrics")).Contains("paxos_stage=\"call\"", StringComparison.Ordinal);
+                scrape = await http.GetStringAsync("/metrics");
+                return scrape.Contains("paxos_stage=\"call\"", StringComparison.Ordinal)
+                    && scrape.Contains("paxos_journal_persist_duration", StringComparison.Ordinal);
             },
-            () => $"The metrics have no duration of a call:\n{scrape}");
+            () => $"The metrics have no duration of a call and of its write:\n{scrape}");
         return
         [
             .. Metric.Matches(scrape).Select(metric => $"metric {metric.Groups[1]}"),
