@@ -123,6 +123,8 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
             new(list, "after", $"{list}?@", "after=a", "AFTER=a", "aftr=a"),
             new(list, "limit", $"{list}?@", "limit=1", "Limit=+1+", "limt=1"),
         ]),
+        .. ((string[])["GET /v1/locks", "GET /v1/leases", "GET /v1/elections"])
+            .Select(list => new Form(list, "name", $"{list}?@", "name=b", "Name=b", "nme=b")),
     ];
 
     public static TheoryData<string, string, string, string, string> Rows()
