@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 
-namespace Paxos.Remoting;
+namespace Paxos.Remoting.Dispatch;
 
 /// <summary>
 /// An executor with threads of its own, for actors that block. A thread starts when it is needed, and sleeps as soon as it has no work.

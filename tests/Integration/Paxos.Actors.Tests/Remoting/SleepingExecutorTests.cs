@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Paxos.Remoting;
+using Paxos.Remoting.Dispatch;
 
 namespace Paxos.Actors.Tests.Remoting;
 
