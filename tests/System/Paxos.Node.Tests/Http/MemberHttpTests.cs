@@ -101,9 +101,9 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
     public async Task Init_succeeds_for_a_new_and_for_an_existing_cluster_and_fails_if_a_founder_is_missing()
     {
         Assert.Equal((0, "founded"), await InitAsync());
+        const string hint = "If all founders are on loopback, they found their cluster at their start, and need no order.";
         var (code, said) = await InitAsync();
-        Assert.Equal(0, code);
-        Assert.Matches(@"^the cluster exists already\s+If all founders are on loopback", said);
+        Assert.Equal((0, $"the cluster exists already\n{hint}"), (code, said.ReplaceLineEndings("\n")));
         members.Mistake = new MembershipRefusedException("Waiting for c.");
         Assert.Equal((ExitCode.Refused, "paxos init: Waiting for c."), await InitAsync());
 
