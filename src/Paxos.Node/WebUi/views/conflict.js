@@ -10,12 +10,12 @@ const maxPlaces = 20;
 const sameDeadlineMs = 2000;
 
 /**
- * Says how two versions of a register differ: in the time to live, the session and the value.
+ * Says how two versions of a register differ in their time to live and their session.
  * @param {Register} old The register that the visitor has begun with.
  * @param {Register} now
  * @returns {HTMLElement[]}
  */
-export function conflictOf(old, now) {
+export function lifetimeChangesOf(old, now) {
   const isSameDeadline = old.expiresAt === now.expiresAt || Math.abs((old.expiresAt ?? NaN) - (now.expiresAt ?? NaN)) < sameDeadlineMs;
   const sentences = [
     !isSameDeadline && (now.expiresAt === undefined ? 'It has no time to live any more.'
@@ -23,14 +23,15 @@ export function conflictOf(old, now) {
     old.session !== now.session && (now.session === undefined ? `It does not end with session ${old.session} any more.`
       : `It ends with session ${now.session} now.`),
   ];
-  return [...sentences.flatMap((sentence) => sentence ? h('p', {}, sentence) : []), ...valueChangesOf(old, now)];
+  return sentences.flatMap((sentence) => sentence ? h('p', {}, sentence) : []);
 }
 
 /**
+ * Shows where the values of two versions of a register differ.
  * @param {Register} old
  * @param {Register} now
  */
-function valueChangesOf(old, now) {
+export function valueChangesOf(old, now) {
   const [before, after] = [textOf(old.bytes), textOf(now.bytes)];
   if (areEqual(old.bytes, now.bytes))
     return [h('p', {}, old.version ? 'Its value is unchanged.' : 'Its value is empty.')];

@@ -6,7 +6,7 @@ import { avoidPointer } from '../gestures.js';
 import { absent, failureOf, isResultOf, mayHaveHappened, once, readRegister, versionOf } from '../store.js';
 import { may } from '../user.js';
 import { encodePath, textOf } from '../values.js';
-import { conflictOf } from './conflict.js';
+import { lifetimeChangesOf, valueChangesOf } from './conflict.js';
 import { exactText } from './exact.js';
 import { lifetimeFields } from './lifetime.js';
 import { live } from './live.js';
@@ -54,10 +54,11 @@ export function editor(app, register, { written, restart, closed }) {
   const store = h('button', { class: 'primary' }, 'Save');
   const remove = h('button', { type: 'button', class: 'danger', onclick: confirmDelete }, 'Delete');
   const [news, age, limit] = [h('div', { role: 'status' }), h('p', { class: 'muted' }), h('p', { class: 'muted' })];
-  const [change, details] = [h('p', { class: 'problem', role: 'status' }), h('div', { class: 'details' })];
+  const change = h('p', { class: 'problem', role: 'status' });
+  const [lifetimeChanges, valueChanges] = [h('div', { class: 'details' }), h('div', { class: 'details' })];
   const discard = h('button', { type: 'button', onclick: discardMine });
   const choice = h('div', { class: 'inline' }, h('button', { type: 'button', onclick: keepMine }, 'Keep mine'), discard);
-  const conflict = h('div', { class: 'conflict' }, change, choice, details);
+  const conflict = h('div', { class: 'conflict' }, change, choice, lifetimeChanges, valueChanges);
   // The news and the conflict stand below Save, so that they do not move it.
   const form = h('form', { class: 'panel editor', onsubmit: put, oninput: () => news.querySelector('.saved')?.remove() },
     heading,
@@ -127,11 +128,8 @@ export function editor(app, register, { written, restart, closed }) {
 
   function describe() {
     const [isGone, mayWrite] = [offered?.version === 0, may(app.user, 'write', base.key)];
-    const wanted = base.version === 0 ? ['New register']
-      : ['Register ', h('code', { class: 'exact' }, base.key), isGone ? ' is gone' : `, version ${base.version}`];
-    // Replacing the same text would end the visitor's selection.
-    if (heading.textContent !== h('h2', {}, ...wanted).textContent)
-      heading.replaceChildren(...wanted);
+    update(heading, h('h2', { class: 'path' }, ...base.version === 0 ? ['New register']
+      : ['Register ', h('code', { class: 'exact' }, base.key), isGone ? ' is gone' : `, version ${base.version}`]));
     remove.hidden = base.version === 0 || isGone || !mayWrite;
     store.hidden = store.disabled = !mayWrite && base.key !== '';
     choice.hidden = store.hidden;
@@ -227,7 +225,7 @@ export function editor(app, register, { written, restart, closed }) {
    * @param {Register} now
    */
   function offer(now) {
-    const isFirst = offered === undefined;
+    const earlier = offered;
     offered = now;
     // The fields of a new register are all the visitor's own.
     if (key.readOnly)
@@ -236,10 +234,13 @@ export function editor(app, register, { written, restart, closed }) {
     news.querySelector('.saved')?.remove();
     update(change, h('p', { class: 'problem', role: 'status' }, now.version === 0 ? 'The register was deleted, or has expired.'
       : `${base.version ? 'Somebody has changed it.' : 'This key is taken.'} It has version ${now.version} now.`));
-    update(details, h('div', { class: 'details' }, ...now.version === 0 ? [] : conflictOf(base, now)));
+    update(lifetimeChanges, h('div', { class: 'details' }, ...now.version === 0 ? [] : lifetimeChangesOf(base, now)));
+    // Each poll calls this function, and the values may be large.
+    if (now.version !== earlier?.version)
+      valueChanges.replaceChildren(...now.version === 0 ? [] : valueChangesOf(base, now));
     update(discard, h('button', { type: 'button' }, now.version ? 'Discard mine and take this one' : 'Discard my text'));
     conflict.hidden = false;
-    if (isFirst)
+    if (!earlier)
       avoidPointer(discard);
   }
 

@@ -71,7 +71,7 @@ export function lifetimeFields() {
     },
 
     /**
-     * Takes the fields as they are for the visitor's changes to another register.
+     * Treats what the fields show as the visitor's changes to an existing register. Call it if the key of a new register is taken.
      * @param {Register} other
      */
     impose(other) {
