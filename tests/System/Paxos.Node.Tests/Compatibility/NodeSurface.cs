@@ -26,8 +26,8 @@ internal static partial class NodeSurface
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{ports[1]}") };
         await Eventually.HoldsAsync(() => IsReadyAsync(http), () => $"The node is not ready:\n{node.Printed}");
 
-        // The node measures durations from the first scrape on, and the exporter caches its answer. That first answer can have the end of a
-        // call of the node itself, but not the journal's write for it.
+        // The node begins to measure at the first scrape. If one of its own calls is running then, that scrape has the call's duration
+        // but not that of its journal write. The exporter caches scrapes, so wait until both metrics are present.
         var scrape = await http.GetStringAsync("/metrics");
         await Eventually.HoldsAsync(
             async () =>
