@@ -30,7 +30,7 @@ public sealed class PaxosClientOptions
     /// </summary>
     public string? Certificate { get; set; }
 
-    /// <summary>The file with the trusted CAs, such as <c>authority.pem</c>. The default is the CAs of the operating system.</summary>
+    /// <summary>The file with the trusted CAs, such as <c>authority.pem</c>. A client with TLS needs it.</summary>
     public string? Authority { get; set; }
 
     /// <summary>True: the client may call other machines without TLS. Use it only on a private network.</summary>

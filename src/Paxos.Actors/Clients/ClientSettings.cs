@@ -21,8 +21,12 @@ internal sealed class ClientSettings
         + "Turn on TLS as docs/guide/tls.md shows. On a private network, you can set paxos.insecure = [\"nodes\"] instead. "
         + "WithPaxos and WithPaxosClient have the options Certificate, Authority and Insecure.";
 
+    private const string AnyAuthority = "and others could pose as a member. " + OpenPort.RemedyWithDotNetty;
+
     private readonly DiscoverySettings? discovery;
-    private readonly bool mayLeaveMachine;
+
+    // The end of the sentence that refuses a host on another machine. Null: this client may call other machines.
+    private readonly string? exposure;
 
     /// <exception cref="PaxosConfigurationException">A setting is wrong. The message names it.</exception>
     public ClientSettings(ActorSystem system, Config section)
@@ -58,7 +62,9 @@ internal sealed class ClientSettings
             throw reader.Wrong("token", "is set, but would be sent without encryption. Turn on akka.remote.dot-netty.tcp.enable-ssl");
         var insecure = new SettingReader(paxos, "paxos").Words("insecure");
         OpenPort.Check(insecure, OpenPort.OfBothKinds(system.Settings.Config.WithFallback(PaxosSettings.Defaults()), Danger));
-        mayLeaveMachine = hasTls || insecure.Contains(OpenPort.Nodes);
+        var trustsMachine = OpenPort.TrustsMachine(system.Settings.Config, StartCheck.SslSetupOf(system));
+        if (!insecure.Contains(OpenPort.Nodes))
+            exposure = !hasTls ? PlainText : trustsMachine ? AnyAuthority : null;
         if ((WhyForbidden(Contacts.Select(contact => contact.Host!)) ?? WhyDiscoveryIsForbidden(system.Settings.Config)) is { } forbidden)
             throw new PaxosConfigurationException(forbidden);
         OperationTimeout = reader.Timer("operation-timeout");
@@ -108,11 +114,11 @@ internal sealed class ClientSettings
 
     /// <summary>Returns why the client must not connect to one of these contacts, or null.</summary>
     public string? WhyForbidden(IEnumerable<string> hosts) =>
-        FirstUnprotected(hosts) is { } host ? $"The contact {host} is not a loopback address, {PlainText}" : null;
+        FirstUnprotected(hosts) is { } host ? $"The contact {host} is not a loopback address, {exposure}" : null;
 
     /// <summary>Returns a warning if the client would call one of these members with neither TLS nor a permission, or null.</summary>
     public string? WhyExposed(IEnumerable<string> hosts) =>
-        FirstUnprotected(hosts) is { } host ? $"This app may call the member at {host}, which is not on loopback, {PlainText}" : null;
+        FirstUnprotected(hosts) is { } host ? $"This app may call the member at {host}, which is not on loopback, {exposure}" : null;
 
     /// <summary>Checks the settings of a system whose remoting has not started yet.</summary>
     /// <exception cref="PaxosConfigurationException">A setting is wrong.</exception>
@@ -124,10 +130,10 @@ internal sealed class ClientSettings
     }
 
     private string? FirstUnprotected(IEnumerable<string> hosts) =>
-        mayLeaveMachine ? null : hosts.FirstOrDefault(host => !OpenPort.IsLocal(host));
+        exposure is null ? null : hosts.FirstOrDefault(host => !OpenPort.IsLocal(host));
 
     // A client that started and then refused all that it finds would replace the working clients in a rollout.
     private string? WhyDiscoveryIsForbidden(Config config) =>
-        mayLeaveMachine || discovery is null || discovery.HostsIn(config)?.All(OpenPort.IsLocal) == true ? null
-        : $"The discovery of '{discovery.ServiceName}' ({discovery.Method}) can find contacts that are not on loopback, {PlainText}";
+        exposure is null || discovery is null || discovery.HostsIn(config)?.All(OpenPort.IsLocal) == true ? null
+        : $"The discovery of '{discovery.ServiceName}' ({discovery.Method}) can find contacts that are not on loopback, {exposure}";
 }

@@ -22,7 +22,7 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
     private const string Transport = "akka.remote.dot-netty.tcp";
     private const string NodesDanger = "act as a node, and read and write everything";
 
-    private const string RemedyWithDotNetty = "DotNetty's transport ignores paxos.tls.authority, and accepts a certificate from any CA of "
+    public const string RemedyWithDotNetty = "DotNetty's transport ignores paxos.tls.authority, and accepts a certificate from any CA of "
         + "this machine. Use the transport of PaxosExtension.RemotingConfig(), or set a CustomValidator in the DotNettySslSetup.";
 
     public static readonly IReadOnlyList<string> Names = [Nodes, Http, ZooKeeper];
@@ -35,14 +35,7 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
     {
         var transport = new SettingReader(config.GetConfig(Transport), Transport);
         var (hasTls, mixed) = (transport.Flag("enable-ssl"), OfBothKinds(config, NodesDanger));
-        // Without a CA of its own, TLS lets in everybody who has a certificate from any CA of the machine.
-        var needsAuthority = (hasTls || mixed is not null) && setup?.CustomValidator is null;
-        var readsAuthority = config.GetString($"{Transport}.transport-class", "").Contains(nameof(SocketTransport));
-        if (needsAuthority && readsAuthority && new TransportReader(config).File("paxos.tls.authority") is "")
-        {
-            throw SettingReader.Wrong("paxos.tls", "authority", "is not set, but TLS is on. A certificate from any CA of this machine "
-                + "would open the cluster. Name the file with the cluster's CA there, in --authority, or in the option Authority");
-        }
+        var trustsMachine = TrustsMachine(config, setup);
         if (mixed is not null)
             return mixed;
         if (IsLocal(HostIn(config)))
@@ -50,7 +43,7 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
         var isMutual = setup?.RequireMutualAuthentication ?? transport.Flag("ssl.require-mutual-authentication", unset: true);
         var isTrusting = setup?.SuppressValidation ?? transport.Flag("ssl.suppress-validation");
         if (hasTls && isMutual && !isTrusting)
-            return needsAuthority && !readsAuthority ? new OpenPort(Nodes, AddressIn(config), NodesDanger, RemedyWithDotNetty) : null;
+            return trustsMachine ? new OpenPort(Nodes, AddressIn(config), NodesDanger, RemedyWithDotNetty) : null;
         return new OpenPort(
             Nodes,
             AddressIn(config),
@@ -58,6 +51,22 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
             hasTls
                 ? RemedyWithTls(isMutual, isTrusting, isInCode: setup is not null)
                 : "To prevent that, turn on TLS with certificates from 'paxos certificates'.");
+    }
+
+    /// <summary>Returns true if TLS accepts a certificate from any CA of this machine, because the transport is DotNetty's.</summary>
+    /// <param name="config">The settings of the actor system of a member or a client.</param>
+    /// <exception cref="PaxosConfigurationException">The system has TLS and the transport of Paxos, but names no CA.</exception>
+    public static bool TrustsMachine(Config config, DotNettySslSetup? setup)
+    {
+        var reader = new TransportReader(config);
+        if (!(reader.Flag($"{Transport}.enable-ssl") || reader.Flag("paxos.tls.accept-both")) || setup?.CustomValidator is not null)
+            return false;
+        if (!config.GetString($"{Transport}.transport-class", "").Contains(nameof(SocketTransport)))
+            return true;
+        if (reader.File("paxos.tls.authority") is not "")
+            return false;
+        throw SettingReader.Wrong("paxos.tls", "authority", "is not set, but TLS is on. A certificate from any CA of this machine "
+            + "would pass for one of the cluster. Name the file with the cluster's CA there, in --authority, or in the option Authority");
     }
 
     /// <summary>Returns the port of remoting if <c>paxos.tls.accept-both</c> lets connections without TLS in, or else null.</summary>

@@ -37,7 +37,9 @@ internal static class StartCheck
     }
 
     public static OpenPort? OpenPortOf(ActorSystem system, Config config) =>
-        SingleNode.IsOn(config)
-            ? null
-            : OpenPort.OfNodes(config, system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: var ssl } ? ssl : null);
+        SingleNode.IsOn(config) ? null : OpenPort.OfNodes(config, SslSetupOf(system));
+
+    /// <summary>Returns the settings of TLS that the app has made in code, or null.</summary>
+    public static DotNettySslSetup? SslSetupOf(ActorSystem system) =>
+        system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: var setup } ? setup : null;
 }

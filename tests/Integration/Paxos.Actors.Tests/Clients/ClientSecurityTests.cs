@@ -23,6 +23,9 @@ public sealed class ClientSecurityTests
     private const string OnLoopback = Tcp + ".hostname = localhost\n";
     private const string Finds = "can find contacts that are not on loopback";
     private const string Insecure = "paxos.insecure = [nodes]\n";
+    private const string Tls = Tcp + ".enable-ssl = on\n";
+    private const string Authority = "paxos.tls.authority = authority.pem\n";
+    private const string DotNetty = Tcp + ".transport-class = \"Akka.Remote.Transport.DotNetty.TcpTransport\"\n";
 
     [Theory]
     [InlineData(Near, null)]
@@ -30,13 +33,19 @@ public sealed class ClientSecurityTests
     [InlineData(Far + "paxos.insecure = [http]", "db.example is not a loopback address")]
     [InlineData("paxos.client.contacts = \"akka.ssl.tcp://orders@db.example:1\"", "db.example is not a loopback address")]
     [InlineData(Far + Insecure, null)]
-    [InlineData(Far + Tcp + ".enable-ssl = on", null)]
+    [InlineData(Far + Tls + Authority, null)]
+    [InlineData(Far + Tls, "paxos.tls.authority is not set")]
+    [InlineData(Near + Tls + Insecure, "paxos.tls.authority is not set")]
+    [InlineData(Far + Tls + Authority + DotNetty, "others could pose as a member")]
+    [InlineData(Plugin + Tls + DotNetty, "ignores paxos.tls.authority")]
+    [InlineData(Far + Tls + DotNetty + Insecure, null)]
+    [InlineData(Near + Tls + DotNetty, null)]
     [InlineData(Dns + "db.example }", "'db.example' (dns) " + Finds)]
     [InlineData(Dns + "localhost }", null)]
     [InlineData(Plugin, Finds)]
     [InlineData(Near + Plugin, Finds)]
     [InlineData(Plugin + Insecure, null)]
-    [InlineData(Plugin + Tcp + ".enable-ssl = on", null)]
+    [InlineData(Plugin + Tls + Authority, null)]
     [InlineData(Fixed + "[\"127.0.0.1:1\", \"db.example:1\"]", Finds)]
     [InlineData(Fixed + "[\"127.0.0.1:1\", localhost]", null)]
     [InlineData(Role, Finds)]
@@ -45,8 +54,8 @@ public sealed class ClientSecurityTests
     [InlineData(Role + OnLoopback + "akka.cluster.seed-nodes = [\"akka.tcp://app@db.example:1\"]", Finds)]
     [InlineData(Role + OnLoopback + "akka.cluster.seed-nodes = [\"akka.tcp://app@127.0.0.1:1\"]", null)]
     [InlineData(Far + Tcp + ".enable-ssl = on\npaxos.tls.accept-both = on", "Turn off paxos.tls.accept-both")]
-    [InlineData(Far + Insecure + "paxos.tls.accept-both = on", null)]
-    public void Without_TLS_other_machines_need_a_permission(string settings, string? says)
+    [InlineData(Far + Insecure + Authority + "paxos.tls.accept-both = on", null)]
+    public void Without_TLS_and_a_CA_other_machines_need_a_permission(string settings, string? says)
     {
         using var system = Start(settings);
 
