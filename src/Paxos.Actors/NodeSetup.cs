@@ -33,14 +33,14 @@ internal static class NodeSetup
 
     /// <summary>Opens the data directory and the journal. Both are closed when the actor system ends.</summary>
     public static (DataDirectory Directory, NodeContext Node) Open(
-        ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, PortCounts ports)
+        ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, PortCounts ports, IShapeRecords shapes)
     {
         var directory = OpenDirectory(settings, setup);
         try
         {
             SingleNodeMark.Apply(settings, directory);
             directory.PrepareSnapshots();
-            return (directory, Prepare(system, settings, setup, directory, ports));
+            return (directory, Prepare(system, settings, setup, directory, ports, shapes));
         }
         catch
         {
@@ -104,7 +104,12 @@ internal static class NodeSetup
 
     /// <param name="directory">Closed when the actor system ends.</param>
     public static NodeContext Prepare(
-        ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, DataDirectory directory, PortCounts ports)
+        ExtendedActorSystem system,
+        PaxosSettings settings,
+        PaxosSetup setup,
+        DataDirectory directory,
+        PortCounts ports,
+        IShapeRecords? shapes = null)
     {
         var discovery = AddressSource.ForNode(system, settings.Discovery);
         var storeFolder = Path.GetDirectoryName(RealPath.Of(directory.StoreFile))!;
@@ -139,6 +144,7 @@ internal static class NodeSetup
             InheritedId = setup.InheritedId,
             RulesCap = setup.RulesCap,
             Discovery = discovery,
+            Shapes = shapes,
         };
         var logger = Logging.GetLogger(system, typeof(NodeSetup));
         board.Reported.Notices.Replace(NoticeTopic.Journal, node.Journal.Notices, logger);

@@ -74,7 +74,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         usesTls = Tls.Of(system) is { AcceptsBoth: true } ? null : hasTls;
         var spares = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.CreateSpare());
         var shapes = new RecordedShapes(Settings, setup.Machines, Logger);
-        (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
+        (directory, node) = NodeSetup.Open(system, Settings, setup, Ports, shapes);
         IsNew = !directory.IsFormed;
         var sessionKeys = setup.Users is null ? null : new SessionKeyCheck(setup.Users, node.Platform.Time);
         var registers = RegisterGroups.Create(Settings, sessionKeys is null ? null : sessionKeys.OnSessionKey);
@@ -86,7 +86,6 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             store.ValueWarnings!.Unreadable.Notice(namesKeys: setup.Users is null) is { } text ? [new Notice(text) { Level = null }] : []);
         machines = setup.Machines.ToDictionary(
             each => each.Name, each => each.Host(spares[each.Name], Settings, node.Time, store.ValueWarnings!, shapes));
-        shapes.Save();
         var hosted = new Dictionary<string, HostedMachine>(machines);
         if (Settings.KeepsLeases)
             hosted.Add(LeaseGroup.Name, LeaseGroup.Host(Settings));

@@ -60,7 +60,7 @@ internal sealed class FormationActor : JournaledActor
         report = new FormationReport(node, formation, peers.Search, peers.Senders, ownAddress, peers.Incumbents, orders);
         announcer = new FormationAnnouncer(node, formation, ownAddress, report, Context.Parent, Log);
         files = new FormationFiles(node, directory, formation, JournalName, Log);
-        facts = new HeartbeatFacts(node, directory, formation, peers.Addresses, Context.Parent);
+        facts = new HeartbeatFacts(node, directory, formation, peers.Addresses, peers.Senders, Context.Parent);
         sender = new HeartbeatSender(node, formation, facts, peers.Addresses, peers.Senders, peers.Search);
         receiver = new HeartbeatReceiver(node, directory, formation, peers, facts, sender, files, announcer, Context.Parent, GoOn);
     }
@@ -84,7 +84,10 @@ internal sealed class FormationActor : JournaledActor
         directory.Losses.Recall(Node.Journal.Events.Began);
         Timers.StartPeriodicTimer(Beat.Instance, Beat.Instance, TimeSpan.Zero, Node.Settings.HeartbeatInterval);
         if (formation.Genesis is { } genesis)
+        {
             files.AssumeSettings(genesis);
+            Node.Shapes?.Keep();
+        }
         files.SaveAssumedSettings();
         GoOn();
         // A failed write may have reached the journal.

@@ -69,8 +69,8 @@ internal sealed class FormationAnnouncer(
             FormationState.Refused => new Formed(NodeState.Refused, null, formation.Reason),
             _ when ownAddress.IsTaken => new Formed(NodeState.Forming, null, report.AddressTaken),
             _ when formation.WaitsToBeAdded && conflicts.Count > 0 =>
-                new Formed(NodeState.Forming, null, string.Join(' ', conflicts.Values)),
-            _ => new Formed(NodeState.Forming, null, string.Join(' ', (string[])[report.WhyForming(), .. conflicts.Values])),
+                new Formed(NodeState.Forming, null, string.Join(' ', conflicts.Values.Distinct())),
+            _ => new Formed(NodeState.Forming, null, string.Join(' ', (string[])[report.WhyForming(), .. conflicts.Values.Distinct()])),
         };
         if (now == told)
             return;

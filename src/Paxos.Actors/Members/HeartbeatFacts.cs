@@ -12,7 +12,7 @@ namespace Paxos.Actors.Members;
 
 /// <summary>Puts this node's facts into its heartbeats, and publishes the facts from the heartbeats of its peers.</summary>
 internal sealed class HeartbeatFacts(
-    NodeContext node, DataDirectory directory, Formation formation, PeerAddresses whereabouts, IActorRef endpoint)
+    NodeContext node, DataDirectory directory, Formation formation, PeerAddresses whereabouts, RecentSenders senders, IActorRef endpoint)
 {
     private PeerBoard Peers => node.Board.Peers;
 
@@ -52,7 +52,8 @@ internal sealed class HeartbeatFacts(
             ? new(member, known.State.CursorOf(member))
             : null,
         Announced: directory.PeerStores.Of(peer),
-        Begun: node.Board.Logs.Begun.ToImmutableArray());
+        Begun: node.Board.Logs.Begun.ToImmutableArray(),
+        Shapes: hello.IsOpen && senders.MayBeNew(peer) ? node.Shapes?.Content ?? default : default);
 
     public void Publish(Member from, Heartbeat heartbeat)
     {

@@ -21,6 +21,10 @@ internal sealed class RecentSenders(NodeContext node, Formation formation)
 
     public bool Contains(Member member) => All.Any(sender => sender.Member == member);
 
+    /// <summary>Returns false if a node with this id is heard, and each such node has a genesis.</summary>
+    public bool MayBeNew(NodeId peer) =>
+        !others.Exists(sender => sender.Member.Id == peer) || others.Exists(sender => sender.Member.Id == peer && sender.IsEmpty);
+
     /// <param name="address">HOST:PORT. A node's own spelling may also have capitals, and the name of its actor system.</param>
     public bool HasOneAt(string address) => All.Any(sender => sender.Address.Split('@')[^1].Equals(address, StringComparison.OrdinalIgnoreCase));
 

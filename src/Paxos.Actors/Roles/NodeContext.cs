@@ -41,6 +41,9 @@ internal sealed class NodeContext(
     /// <summary>Null: discovery is off.</summary>
     public AddressSource? Discovery { get; init; }
 
+    /// <summary>Null: the node is a single role in a spec.</summary>
+    public IShapeRecords? Shapes { get; init; }
+
     public ITransport Transport { get; } = new CountingTransport(transport, self.Id, meter.Sent);
 
     /// <summary>Null: the app has a transport of its own.</summary>

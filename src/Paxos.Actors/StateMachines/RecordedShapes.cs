@@ -4,7 +4,9 @@ using System.Text.Json;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
+using Paxos.Protocol;
 
 namespace Paxos.Actors.StateMachines;
 
@@ -13,7 +15,7 @@ namespace Paxos.Actors.StateMachines;
 /// Invariant: each release that starts on this node has all names, numbers and types that are recorded for the version in force, except in
 /// command types that it has never applied. The file is no part of the replicated data, so the node also runs without it.
 /// </remarks>
-internal sealed class RecordedShapes
+internal sealed class RecordedShapes : IShapeRecords
 {
     public const string FileName = "shapes";
 
@@ -22,10 +24,13 @@ internal sealed class RecordedShapes
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, ShapeRecord> records = new();
     private readonly ConcurrentDictionary<string, ShapeRecord> release = new();
+    private readonly Dictionary<string, ShapeRecord> offered = [];
     private readonly ILoggingAdapter logger;
     private readonly string path;
     private byte[] written = [];
     private bool hasFailed;
+    private Value content;
+    private (Value Offer, string? Conflict) considered;
 
     /// <summary>Checks the release, and writes nothing. So call this before the data directory is opened.</summary>
     /// <exception cref="PaxosConfigurationException">The release would read stored commands or snapshots differently.</exception>
@@ -40,13 +45,25 @@ internal sealed class RecordedShapes
         foreach (var machine in machines)
         {
             var recorded = records.GetValueOrDefault(machine.Name);
-            var own = machine.Shapes().Following(recorded);
-            if (recorded?.LossesIn(own) is [_, ..] losses)
-                throw Refusal(machine.Name, recorded.Version, losses);
-            // Clients are deployed last, so they still write the computed properties that this release has removed.
-            ShapeComparison.KeepComputed(recorded?.Commands, own.Commands);
+            var own = machine.Shapes();
+            if (Misreading(machine.Name, own, recorded) is { } misreading)
+            {
+                throw new PaxosConfigurationException(
+                    $"{misreading} Nothing was changed, so the last release still starts. Declare each of them as before. "
+                    + "[JsonPropertyName] keeps the stored name of a property, and an enum member can keep its number with '= N'. "
+                    + $"If no log entry, snapshot or running release uses them, delete the file {path} instead. See docs/guide/changes.md.");
+            }
             if (recorded is not null || own is not { Commands: null, State: null })
-                (release[machine.Name], records[machine.Name]) = (own, recorded?.AfterStart(own) ?? own);
+                Begin(machine.Name, own, recorded);
+        }
+    }
+
+    public Value Content
+    {
+        get
+        {
+            lock (gate)
+                return content;
         }
     }
 
@@ -71,8 +88,51 @@ internal sealed class RecordedShapes
     /// <summary>Call this when all members have promised the additions of this release.</summary>
     public void Agree(string machine) => Change(machine, (_, recorded) => recorded with { Agreed = null });
 
-    /// <summary>Writes the file if it has changed, and returns false if that fails. The caller holds the data directory's lock.</summary>
-    public bool Save()
+    public string? Consider(Value offer)
+    {
+        if (offer.Bytes.IsEmpty || offer == considered.Offer)
+            return considered.Conflict;
+        foreach (var (machine, record) in Parse(offer.Bytes.Span))
+        {
+            // A member that lags may not have reached the version in force.
+            if (release.ContainsKey(machine) && record.Version >= (offered.GetValueOrDefault(machine)?.Version ?? 0))
+                offered[machine] = record;
+        }
+        var misreading = offered.Select(each => Misreading(each.Key, release[each.Key], each.Value)).OfType<string>().FirstOrDefault();
+        considered = (offer, misreading is null ? null
+            : $"{misreading} So this node does not join. Start it with the release of the other members. See docs/guide/changes.md.");
+        return considered.Conflict;
+    }
+
+    public void Keep()
+    {
+        lock (gate)
+        {
+            foreach (var (machine, record) in offered)
+                Begin(machine, release[machine], record);
+            offered.Clear();
+            Save();
+        }
+    }
+
+    private static Dictionary<string, ShapeRecord> Parse(ReadOnlySpan<byte> json) =>
+        JsonSerializer.Deserialize(json, ShapeRecordFormat.Default.DictionaryStringShapeRecord) ?? [];
+
+    private static string? Misreading(string machine, ShapeRecord own, ShapeRecord? recorded) => recorded?.LossesIn(own) is [_, ..] losses
+        ? $"This release would misread the commands or snapshots of version {recorded.Version} of the state machine '{machine}': "
+            + $"{string.Join(", and ", losses.Take(MaxNamedLosses))}."
+        : null;
+
+    private void Begin(string machine, ShapeRecord own, ShapeRecord? recorded)
+    {
+        own = own.Following(recorded);
+        // Clients are deployed last, so they still write the computed properties that this release has removed.
+        ShapeComparison.KeepComputed(recorded?.Commands, own.Commands);
+        (release[machine], records[machine]) = (own, recorded?.AfterStart(own) ?? own);
+    }
+
+    // Writes the file if it has changed, and returns false if that fails. The caller holds the data directory's lock.
+    private bool Save()
     {
         if (release.IsEmpty)
             return true;
@@ -81,6 +141,7 @@ internal sealed class RecordedShapes
             var sorted = records.ToArray().OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary();
             var json = JsonSerializer.Serialize(sorted, ShapeRecordFormat.Default.DictionaryStringShapeRecord);
             var bytes = ChecksummedText.Encode($"{json}\n");
+            content = new Value(Encoding.UTF8.GetBytes(json));
             try
             {
                 if (!bytes.AsSpan().SequenceEqual(written))
@@ -122,7 +183,7 @@ internal sealed class RecordedShapes
             var json = Encoding.UTF8.GetString(bytes).Split('\n')[0];
             if (!bytes.AsSpan().SequenceEqual(ChecksummedText.Encode($"{json}\n")))
                 throw new IOException("Its checksum does not match.");
-            foreach (var (machine, record) in JsonSerializer.Deserialize(json, ShapeRecordFormat.Default.DictionaryStringShapeRecord) ?? [])
+            foreach (var (machine, record) in Parse(Encoding.UTF8.GetBytes(json)))
                 records[machine] = record;
             written = bytes;
         }
@@ -133,10 +194,4 @@ internal sealed class RecordedShapes
                 + "those of the last one.", path, e.Message);
         }
     }
-
-    private PaxosConfigurationException Refusal(string machine, int version, List<string> losses) => new(
-        $"This release would misread the commands or snapshots of version {version} of the state machine '{machine}': "
-        + $"{string.Join(", and ", losses.Take(MaxNamedLosses))}. Nothing was changed, so the last release still starts. Declare each of "
-        + "them as before. [JsonPropertyName] keeps the stored name of a property, and an enum member can keep its number with '= N'. "
-        + $"If no log entry, snapshot or running release uses them, delete the file {path} instead. See docs/guide/changes.md.");
 }

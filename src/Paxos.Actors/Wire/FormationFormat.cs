@@ -42,6 +42,7 @@ internal static class FormationFormat
             MemoryBytes = heartbeat.MemoryBytes,
             Removed = heartbeat.Removed?.ToProto() ?? ByteString.Empty,
             AssumedSettings = UnsafeByteOperations.UnsafeWrap(heartbeat.AssumedSettings.Bytes),
+            Shapes = UnsafeByteOperations.UnsafeWrap(heartbeat.Shapes.Bytes),
             Obstacle = heartbeat.Obstacle ?? "",
             IsPreferred = heartbeat.IsPreferred,
             IsUnready = heartbeat.IsUnready,
@@ -98,7 +99,8 @@ internal static class FormationFormat
         proto.Announced is { Source: not null } known
             ? new(BasicFormat.FromProto(known.Source), known.Process, known.Position, known.Earlier)
             : null,
-        proto.Begun.ToImmutableArray());
+        proto.Begun.ToImmutableArray(),
+        new Value(proto.Shapes.Memory));
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

@@ -25,6 +25,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="BypassesQuarantines">True if the sender can reach the receiver in spite of a quarantine.</param>
 /// <param name="Announced">What the sender knows of the receiver's store from the receiver's heartbeats, also from earlier ones.</param>
 /// <param name="Begun">See <see cref="State.LogGroups.Begun"/>.</param>
+/// <param name="Shapes">See <see cref="State.IShapeRecords.Content"/>. Empty: the sender knows that the receiver is not new.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -50,4 +51,5 @@ internal sealed record Heartbeat(
     bool IsUnready = false,
     bool BypassesQuarantines = false,
     Protocol.SingleDecree.Announcement? Announced = null,
-    EquatableArray<string> Begun = default) : Message;
+    EquatableArray<string> Begun = default,
+    Value Shapes = default) : Message;

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Storage;
 using Paxos.Protocol.Log;
@@ -67,6 +68,65 @@ public sealed class SafeReleasesSpec
 
         blocking.Delete();
         Assert.Equal(2, await ApplyAsync(cluster["a"], new Signed(1, "ann")));
+    });
+
+    [Theory]
+    [MemberData(nameof(AllAdditions))]
+    public Task A_node_that_joins_during_a_rollout_waits_with_an_addition(string addition) => VirtualTime.RunAsync(async () =>
+    {
+        var (release, applyOld, applyNew, part) = Additions[addition];
+        await using var cluster = await Simulated.StartAsync(setup: First);
+        await ApplyAsync(cluster["a"], new Move<int>(1));
+        await StartNewNodeAsync(cluster, "d", release);
+        await AddAsync(cluster, "d");
+
+        await applyOld(cluster["d"]);
+        await NotAppliedAsync(() => applyNew(cluster["d"]), part, "runs a release with other commands");
+
+        await DeployAsync(cluster, First, "d");
+        await DeployAsync(cluster, release, "a", "b", "c", "d");
+        await applyNew(cluster["d"]);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_node_does_not_join_with_a_release_that_would_misread_the_log(bool isOlder) => VirtualTime.RunAsync(async () =>
+    {
+        var current = Release<Signed, Peek>();
+        var (wrong, part) = isOlder ? (First, "User is removed") : (Release<Move<string>, Peek>(), "Int32 to String");
+        await using var cluster = await Simulated.StartAsync(setup: current);
+        await ApplyAsync(cluster["a"], new Signed(1, "ann"));
+
+        await StartNewNodeAsync(cluster, "d", wrong);
+        await cluster.UntilAsync(() => cluster.Lines("d", "does not join").Count > 0, "d refuses");
+        var adding = cluster["a"].Members.AddAsync("d");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(NodeState.Forming, cluster["d"].Status.State);
+        Assert.Contains(part, cluster["d"].Status.Reason, StringComparison.Ordinal);
+        Assert.False(File.Exists(FileOf(cluster, "d")));
+        Assert.Equal(2, await ApplyAsync(cluster["a"], new Signed(1, "bob")));
+
+        await cluster.DeployAsync("d", current);
+        await adding;
+        await cluster.ReadyAsync();
+        Assert.Equal(3, await ApplyAsync(cluster["d"], new Signed(1, "cem")));
+    });
+
+    [Fact]
+    public Task A_node_that_copies_a_snapshot_knows_which_types_were_logged() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.log { snapshot-every-slots = 2, retain-slots = 1 }", setup: First);
+        await Stock<Move<int>, Peek>(cluster["a"]).ApplyAsync(new Peek("tea", Verbose: true));
+        for (var count = 0; count < 20; count++)
+            await ApplyAsync(cluster["a"], new Move<int>(1));
+
+        await StartNewNodeAsync(cluster, "d", First);
+        await AddAsync(cluster, "d");
+
+        Assert.NotEmpty(cluster.Lines("d", "Group stock was restored from another node"));
+        await DoesNotStartAsync(cluster, "d", Release<Move<int>, ShortPeek>(), "command(Peek).Verbose");
     });
 
     [Fact]
@@ -143,6 +203,18 @@ public sealed class SafeReleasesSpec
             await cluster.DeployAsync(node, release);
             await cluster.ReadyAsync();
         }
+    }
+
+    private static Task StartNewNodeAsync(SimulatedCluster cluster, string node, PaxosSetup release)
+    {
+        cluster.Join(node);
+        return cluster.DeployAsync(node, release);
+    }
+
+    private static async Task AddAsync(SimulatedCluster cluster, string node)
+    {
+        await Eventually.SucceedsAsync(() => cluster["a"].Members.AddAsync(node));
+        await cluster.ReadyAsync();
     }
 
     private static async Task DoesNotStartAsync(SimulatedCluster cluster, string node, PaxosSetup release, string part)

@@ -54,7 +54,8 @@ public sealed class WireFuzzTests : IDisposable
             "localhost:4053",
             new Dictionary<string, string> { ["default"] = "raft" },
             Cursor: new(B, 17),
-            Begun: new(["shop"])),
+            Begun: new(["shop"]),
+            Shapes: new Value("{}"u8.ToArray())),
         new Heartbeat(new Hello(null, false, 0, null), null, 1, "", new Dictionary<NodeId, string>()),
         new Heartbeat(new Hello(null, false, 0, null) { Rules = 5 }, null, 1, "", new Dictionary<NodeId, string>()),
     ];
