@@ -15,6 +15,10 @@ namespace Paxos.Actors.StateMachines;
 /// Finds the commands that another release would read differently, and records which types of commands the log has. Any thread may call it,
 /// with a command that the codec can decode.
 /// </summary>
+/// <remarks>
+/// The first command of a type cannot wait for all members, because it must work while one is down. So each replica records a type when it
+/// first applies it, and stops if its release has changed that type meanwhile.
+/// </remarks>
 internal sealed class ShapeGate<TCommand> : IShapeGate
 {
     private const int MaxCharacters = 300;

@@ -3,7 +3,13 @@ using Paxos.Actors.Registers;
 namespace Paxos.Hosting.AppConfiguration;
 
 /// <summary>Decides which writes reach the configuration, and holds the others back. One thread uses it at a time.</summary>
-/// <remarks>Invariant: each write in <see cref="Accepted"/> has parsed and bound, and so has the rest of its transaction.</remarks>
+/// <remarks>
+/// <para>Invariant: each write in <see cref="Accepted"/> has parsed and bound, and so has the rest of its transaction.</para>
+/// <para>
+/// Each transaction is tried on a copy of the settings before it is published, so <c>IConfiguration</c> and all options agree. The
+/// deletions of a reset wait for all its other writes.
+/// </para>
+/// </remarks>
 internal sealed class Admission(long budgetBytes, OptionsCatalog options, ConfigurationProblems problems)
 {
     private const int MaxNamedKeys = 5;

@@ -28,6 +28,12 @@ internal sealed record ConfigurationFault(string Reason, RegisterId? Register, F
 /// An app does not declare which type it binds at which path, so this class observes .NET's own binder. The binder asks for the value of a
 /// path, and then for its children if the type takes no single value. If there are any, it lists them again for a collection, or asks for
 /// the properties of an object. It swallows the exceptions of items. BindingCheckSpec pins all this.
+/// <para>
+/// The check binds the options that read the changed paths, and counts only the faults that the earlier settings lack. If the setup only
+/// calls the binder, it sees no other items of a collection than the changed ones. An exception of the binder counts even if a setup
+/// catches it, because the check observes first-chance exceptions. A document is bad for a type that also converts from a string, unless
+/// the binder reads one of its children.
+/// </para>
 /// </remarks>
 internal sealed class BindingCheck
 {

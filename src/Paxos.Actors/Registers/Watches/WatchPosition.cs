@@ -96,6 +96,10 @@ public readonly record struct WatchPosition : IParsable<WatchPosition>
     static bool IParsable<WatchPosition>.TryParse([NotNullWhen(true)] string? s, IFormatProvider? provider, out WatchPosition result) =>
         TryParse(s, out result);
 
+    // REVISION-SOURCE: the consumer has everything through that revision. REVISION-COUNT-FILTER-SOURCE: it also has COUNT events of the
+    // next one. REVISION-reset-SOURCE: it has a part of a reset. SOURCE is a hash of the cluster's name, its id and the group, and FILTER
+    // is one of the key or prefix.
+
     /// <summary>Returns the text that <see cref="Parse(string)"/> reads.</summary>
     public override string ToString() =>
         IsInReset ? string.Create(CultureInfo.InvariantCulture, $"{Revision}-{OwedReset}-{Source:x16}")

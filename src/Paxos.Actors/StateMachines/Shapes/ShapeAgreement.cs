@@ -8,6 +8,7 @@ namespace Paxos.Actors.StateMachines;
 /// <remarks>
 /// Invariant: an addition enters the log only after each member has it in its file, and so refuses a release without it. An offer is not
 /// enough, because its node may be rolled back a moment later. Nothing is recorded until a command needs it, so that a rollback works.
+/// <para>Each member announces a hash of its command types. A node of 0.5.0 sends no hash.</para>
 /// </remarks>
 internal sealed class ShapeAgreement(string machine, RecordedShapes shapes)
 {
