@@ -60,7 +60,7 @@ internal sealed class FormationActor : JournaledActor
         report = new FormationReport(node, formation, peers.Search, peers.Senders, ownAddress, peers.Incumbents, orders);
         announcer = new FormationAnnouncer(node, formation, ownAddress, report, Context.Parent, Log);
         files = new FormationFiles(node, directory, formation, JournalName, Log);
-        facts = new HeartbeatFacts(node, directory, formation, peers.Addresses, peers.Senders, Context.Parent);
+        facts = new HeartbeatFacts(node, directory, formation, peers, Context.Parent);
         sender = new HeartbeatSender(node, formation, facts, peers.Addresses, peers.Senders, peers.Search);
         receiver = new HeartbeatReceiver(node, directory, formation, peers, facts, sender, files, announcer, Context.Parent, GoOn);
     }
@@ -86,7 +86,7 @@ internal sealed class FormationActor : JournaledActor
         if (formation.Genesis is { } genesis)
         {
             files.AssumeSettings(genesis);
-            Node.Shapes?.Keep();
+            Node.Shapes?.Save();
         }
         files.SaveAssumedSettings();
         GoOn();
@@ -182,7 +182,10 @@ internal sealed class FormationActor : JournaledActor
         if (formation.Next() is { } @event)
         {
             if (@event is GenesisAgreed agreed)
+            {
                 files.PrepareFor(agreed.Genesis);
+                peers.Shapes.AdoptFor(agreed.Genesis);
+            }
             Write(@event);
         }
         announcer.TellMembership();

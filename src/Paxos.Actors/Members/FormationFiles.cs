@@ -43,7 +43,6 @@ internal sealed class FormationFiles(NodeContext node, DataDirectory directory, 
         directory.MarkStore();
         AssumeSettings(genesis);
         directory.SaveAssumedSettings();
-        node.Shapes?.Keep();
     }
 
     public void OfferSettings(Value ofPeer)

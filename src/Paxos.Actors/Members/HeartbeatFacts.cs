@@ -12,8 +12,10 @@ namespace Paxos.Actors.Members;
 
 /// <summary>Puts this node's facts into its heartbeats, and publishes the facts from the heartbeats of its peers.</summary>
 internal sealed class HeartbeatFacts(
-    NodeContext node, DataDirectory directory, Formation formation, PeerAddresses whereabouts, RecentSenders senders, IActorRef endpoint)
+    NodeContext node, DataDirectory directory, Formation formation, PeerKnowledge peers, IActorRef endpoint)
 {
+    private readonly PeerAddresses whereabouts = peers.Addresses;
+
     private PeerBoard Peers => node.Board.Peers;
 
     private StoreWitness Witness => node.Board.Decisions.Witness;
@@ -26,7 +28,7 @@ internal sealed class HeartbeatFacts(
     }
 
     public Heartbeat HeartbeatFor(NodeId peer, Hello hello) => new(
-        hello,
+        peers.Shapes.IsRefusing ? hello with { IsApplicant = false } : hello,
         node.Settings.HttpAddress,
         node.Settings.KeyLayout,
         node.Settings.Self.Address,
@@ -53,7 +55,7 @@ internal sealed class HeartbeatFacts(
             : null,
         Announced: directory.PeerStores.Of(peer),
         Begun: node.Board.Logs.Begun.ToImmutableArray(),
-        Shapes: hello.IsOpen && senders.MayBeNew(peer) ? node.Shapes?.Content ?? default : default);
+        Shapes: hello.IsOpen && peers.Senders.MayBeNew(peer) ? node.Shapes?.Content ?? default : default);
 
     public void Publish(Member from, Heartbeat heartbeat)
     {

@@ -147,7 +147,7 @@ internal sealed class HeartbeatReceiver(
     private bool HasOtherSettings(Member from, Heartbeat heartbeat)
     {
         var conflict = new SettingConflicts(node.Settings, directory.Protocols, node.Board.OldestRules).With(from.Id, heartbeat)
-            ?? (formation.Genesis is null ? node.Shapes?.Consider(heartbeat.Shapes) : null);
+            ?? peers.Shapes.Hear(from.Id, heartbeat);
         node.Board.Reported.Conflicts[from.Id] = conflict;
         announcer.OnSettingsCompared(from, conflict);
         return conflict is not null;

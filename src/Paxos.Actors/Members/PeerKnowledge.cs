@@ -15,6 +15,7 @@ internal sealed class PeerKnowledge
             node.Self, node.Settings.Self.Address, (int)Math.Ceiling(node.Settings.SilentAfter / node.Settings.HeartbeatInterval));
         Search = new PeerSearch(node, Senders);
         Rejoin = new RejoinWatch(node, directory, formation);
+        Shapes = new ShapeOffers(node.Shapes, formation);
     }
 
     public PeerAddresses Addresses { get; }
@@ -26,4 +27,6 @@ internal sealed class PeerKnowledge
     public PeerSearch Search { get; }
 
     public RejoinWatch Rejoin { get; }
+
+    public ShapeOffers Shapes { get; }
 }

@@ -24,13 +24,11 @@ internal sealed class RecordedShapes : IShapeRecords
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, ShapeRecord> records = new();
     private readonly ConcurrentDictionary<string, ShapeRecord> release = new();
-    private readonly Dictionary<string, ShapeRecord> offered = [];
     private readonly ILoggingAdapter logger;
     private readonly string path;
     private byte[] written = [];
     private bool hasFailed;
     private Value content;
-    private (Value Offer, string? Conflict) considered;
 
     /// <summary>Checks the release, and writes nothing. So call this before the data directory is opened.</summary>
     /// <exception cref="PaxosConfigurationException">The release would read stored commands or snapshots differently.</exception>
@@ -88,53 +86,33 @@ internal sealed class RecordedShapes : IShapeRecords
     /// <summary>Call this when all members have promised the additions of this release.</summary>
     public void Agree(string machine) => Change(machine, (_, recorded) => recorded with { Agreed = null });
 
-    public string? Consider(Value offer)
-    {
-        if (offer.Bytes.IsEmpty || offer == considered.Offer)
-            return considered.Conflict;
-        foreach (var (machine, record) in Parse(offer.Bytes.Span))
-        {
-            // A member that lags may not have reached the version in force.
-            if (release.ContainsKey(machine) && record.Version >= (offered.GetValueOrDefault(machine)?.Version ?? 0))
-                offered[machine] = record;
-        }
-        var misreading = offered.Select(each => Misreading(each.Key, release[each.Key], each.Value)).OfType<string>().FirstOrDefault();
-        considered = (offer, misreading is null ? null
-            : $"{misreading} So this node does not join. Start it with the release of the other members. See docs/guide/changes.md.");
-        return considered.Conflict;
-    }
+    public string? ConflictWith(Value offer) => (
+        from each in Parse(offer.Bytes.Span)
+        where release.ContainsKey(each.Key)
+        let misreading = Misreading(each.Key, release[each.Key], each.Value)
+        where misreading is not null
+        select $"{misreading} So this node does not join. Start it with the release of the other members. See docs/guide/changes.md.")
+        .FirstOrDefault();
 
-    public void Keep()
+    public void Adopt(IEnumerable<Value> offers)
     {
         lock (gate)
         {
-            foreach (var (machine, record) in offered)
-                Begin(machine, release[machine], record);
-            offered.Clear();
-            Save();
+            foreach (var machine in offers.SelectMany(offer => Parse(offer.Bytes.Span)).GroupBy(each => each.Key, each => each.Value))
+            {
+                // A member that lags may not have reached the version in force.
+                var record = machine.OrderBy(each => each.Version).Last();
+                if (release.TryGetValue(machine.Key, out var own))
+                    Begin(machine.Key, own, record);
+                else
+                    records[machine.Key] = record;
+            }
         }
     }
 
-    private static Dictionary<string, ShapeRecord> Parse(ReadOnlySpan<byte> json) =>
-        JsonSerializer.Deserialize(json, ShapeRecordFormat.Default.DictionaryStringShapeRecord) ?? [];
-
-    private static string? Misreading(string machine, ShapeRecord own, ShapeRecord? recorded) => recorded?.LossesIn(own) is [_, ..] losses
-        ? $"This release would misread the commands or snapshots of version {recorded.Version} of the state machine '{machine}': "
-            + $"{string.Join(", and ", losses.Take(MaxNamedLosses))}."
-        : null;
-
-    private void Begin(string machine, ShapeRecord own, ShapeRecord? recorded)
+    public bool Save()
     {
-        own = own.Following(recorded);
-        // Clients are deployed last, so they still write the computed properties that this release has removed.
-        ShapeComparison.KeepComputed(recorded?.Commands, own.Commands);
-        (release[machine], records[machine]) = (own, recorded?.AfterStart(own) ?? own);
-    }
-
-    // Writes the file if it has changed, and returns false if that fails. The caller holds the data directory's lock.
-    private bool Save()
-    {
-        if (release.IsEmpty)
+        if (records.IsEmpty)
             return true;
         lock (gate)
         {
@@ -159,6 +137,22 @@ internal sealed class RecordedShapes : IShapeRecords
             }
             return !hasFailed;
         }
+    }
+
+    private static Dictionary<string, ShapeRecord> Parse(ReadOnlySpan<byte> json) =>
+        JsonSerializer.Deserialize(json, ShapeRecordFormat.Default.DictionaryStringShapeRecord) ?? [];
+
+    private static string? Misreading(string machine, ShapeRecord own, ShapeRecord? recorded) => recorded?.LossesIn(own) is [_, ..] losses
+        ? $"This release would misread the commands or snapshots of version {recorded.Version} of the state machine '{machine}': "
+            + $"{string.Join(", and ", losses.Take(MaxNamedLosses))}."
+        : null;
+
+    private void Begin(string machine, ShapeRecord own, ShapeRecord? recorded)
+    {
+        own = own.Following(recorded);
+        // Clients are deployed last, so they still write the computed properties that this release has removed.
+        ShapeComparison.KeepComputed(recorded?.Commands, own.Commands);
+        (release[machine], records[machine]) = (own, recorded?.AfterStart(own) ?? own);
     }
 
     private void Change(string machine, Func<ShapeRecord, ShapeRecord, ShapeRecord> change, bool needsFile = false)

@@ -36,7 +36,7 @@ internal sealed class ClientSystem : IAsyncDisposable
 
     /// <summary>Returns the settings of an app that connects to this node's cluster over Akka.Remote, as HOCON.</summary>
     /// <param name="status">The answer of the endpoint.</param>
-    /// <exception cref="UsageException">The nodes use TLS, and the command has no certificate.</exception>
+    /// <exception cref="UsageException">The nodes use TLS, and the command has no certificate or no CA.</exception>
     public static string SettingsOf(ClientRun run, Uri endpoint, StatusDocument status)
     {
         var usesTls = status.Tls ?? (run.Tls.Certificate is not null || endpoint.Scheme == Uri.UriSchemeHttps);
@@ -45,6 +45,12 @@ internal sealed class ClientSystem : IAsyncDisposable
             throw new UsageException(
                 "--certificate is missing. This command connects to the nodes like an app, and they use TLS on that port. "
                 + "Create a certificate with 'paxos certificates DIRECTORY NAME'.");
+        }
+        if (usesTls && run.Tls.Authority is null)
+        {
+            throw new UsageException(
+                "--authority is missing. This command connects to the nodes like an app, and they use TLS on that port. "
+                + "Name the file with the cluster's CA, such as authority.pem.");
         }
         var hocon = new StringBuilder(usesTls ? run.Tls.ToHocon() : $"paxos.insecure = [{OpenPort.Nodes}]\n");
         if (usesTls && run.Token is not null)

@@ -3,6 +3,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Storage;
+using Paxos.Actors.Tests.Healing;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 
@@ -112,6 +113,38 @@ public sealed class SafeReleasesSpec
         await adding;
         await cluster.ReadyAsync();
         Assert.Equal(3, await ApplyAsync(cluster["d"], new Signed(1, "cem")));
+    });
+
+    [Fact]
+    public Task Self_healing_does_not_add_a_node_that_refuses_to_join() => VirtualTime.RunAsync(async () =>
+    {
+        var current = Release<Signed, Peek>();
+        await using var cluster = await Simulated.StartAsync(HealingCluster.Heals, setup: current);
+        await ApplyAsync(cluster["a"], new Signed(1, "ann"));
+        await cluster.CrashAsync("c");
+        cluster.Wipe("c");
+
+        await cluster.DeployAsync("c", First);
+        await HealingCluster.OutwaitAsync();
+
+        Assert.NotEmpty(cluster.Lines("c", "does not join"));
+        Assert.Empty(cluster["a"].Status.Healing!.Changes);
+        await cluster.DeployAsync("c", current);
+        await cluster.HasAsync("abc/");
+        Assert.Equal(2, await ApplyAsync(cluster["c"], new Signed(1, "bob")));
+    });
+
+    [Fact]
+    public Task A_node_that_joins_without_the_machine_keeps_its_record_for_a_later_release() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(setup: First);
+        await ApplyAsync(cluster["a"], new Move<int>(1));
+        await StartNewNodeAsync(cluster, "d", PaxosSetup.Empty);
+
+        _ = Eventually.SucceedsAsync(() => cluster["a"].Members.AddAsync("d"));
+        await cluster.UntilAsync(() => cluster["d"].Status.State == NodeState.Running, "d joins");
+
+        await DoesNotStartAsync(cluster, "d", Release<Move<string>, Peek>(), "Int32 to String");
     });
 
     [Fact]

@@ -30,9 +30,13 @@ public sealed class AppSettingsTests
     public void Nodes_with_TLS_need_a_certificate(string scheme, bool? said) =>
         Assert.Contains("--certificate is missing", Assert.Throws<UsageException>(() => SettingsOf(scheme, said, null)).Message);
 
-    private static string SettingsOf(string scheme, bool? said, string? certificate) =>
+    [Fact]
+    public void Nodes_with_TLS_need_a_CA() =>
+        Assert.Contains("--authority is missing", Assert.Throws<UsageException>(() => SettingsOf("http", true, "app.pem", null)).Message);
+
+    private static string SettingsOf(string scheme, bool? said, string? certificate, string? authority = "authority.pem") =>
         ClientSystem.SettingsOf(
-            new ClientRun("paxos bench", [], Json: false, new TlsFiles(certificate, null), "secret", Terminal: null!),
+            new ClientRun("paxos bench", [], Json: false, new TlsFiles(certificate, authority), "secret", Terminal: null!),
             new Uri($"{scheme}://127.0.0.1"),
             new StatusDocument("orders", "a", null, "running", null, null, [], [], Tls: said));
 }
