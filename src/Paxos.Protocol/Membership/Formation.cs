@@ -387,7 +387,8 @@ internal sealed class Formation
         {
             strangers[from.Id] = from;
             return $"Node {Name(from)} is not one of the members {Describe(Current!)}. " + (hello.Genesis is null
-                ? "To add it, keep its data directory, start it with a new, empty one and --join, and run 'paxos members add'."
+                ? "To add it, run 'paxos members add'. If it was started without --join, first start it with --join and a new, empty data "
+                    + "directory, and keep the old one."
                 : "It has been a member. If it was removed, stop its process.");
         }
         if (known != from)

@@ -34,7 +34,8 @@ internal sealed class BankNode(IReplicatedMachine<Transfer, long> bank)
         var quiet = new LogFilterBuilder().ExcludeMessageContaining("Disassociated").Build();
         using var system = ActorSystem.Create("bank", BootstrapSetup.Create().WithConfig(Settings(id, directory, ports)).And(setup).And(quiet));
         var bank = PaxosExtension.For(system).StateMachine<Transfer, long>("bank");
-        await new BankNode(bank).WorkAsync();
+        // SIGTERM ends the actor system, while the work may still wait for its input.
+        await await Task.WhenAny(Task.Run(new BankNode(bank).WorkAsync), system.WhenTerminated);
         await system.Terminate();
     }
 
