@@ -53,9 +53,10 @@ def our_events(response):
     for line in response:
         name, _, text = line.decode().strip().partition(": ")
         fields[name] = text
-        if name != "data":
+        # An empty line ends an event. Those of an idle stream have no data.
+        if line.strip() or "data" not in fields:
             continue
-        event = json.loads(text)
+        event = json.loads(fields["data"])
         changes.append((fields["event"], b64(event["key"]), event["value"] or ""))
         assert fields["id"] == event["position"], fields
         if "more" not in event:

@@ -38,8 +38,8 @@ internal sealed class LossVerdict(Identity self, OldCopyMark mark)
             || (lost.Evidence is Evidence.RoleEnd && !isAudited);
         if (!isOlderCopy)
             return (NodeState.Failed, Explain(lost));
-        Interlocked.CompareExchange(ref refusedFor, lost, null);
-        return (NodeState.Refused, Explain(lost));
+        // One heartbeat may reveal both the journal and the store, and the two actors that report this race.
+        return (NodeState.Refused, Explain(Interlocked.CompareExchange(ref refusedFor, lost, null) ?? lost));
     }
 
     /// <summary>

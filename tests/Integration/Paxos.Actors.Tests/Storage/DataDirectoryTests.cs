@@ -24,6 +24,18 @@ public sealed class DataDirectoryTests : IDisposable
     public void Dispose() => temporary.Dispose();
 
     [Fact]
+    public void A_second_refusal_has_the_reason_of_the_first()
+    {
+        using var directory = Open(bootstrap: true);
+
+        var first = directory.Losses.Judge(new LostRecords(Evidence.PeerCount, "journal", 9, 5));
+        var second = directory.Losses.Judge(new LostRecords(Evidence.PeerCursor, "store", 3, 2));
+
+        Assert.Contains("had 9 events", first.Reason, StringComparison.Ordinal);
+        Assert.Equal(first, second);
+    }
+
+    [Fact]
     public void An_empty_directory_becomes_a_new_node_by_bootstrap()
     {
         using var directory = Open(bootstrap: true);
