@@ -213,8 +213,7 @@ internal sealed class LogInvariants
         {
             foreach (var command in Batch.Decode(entry.Value).Commands.AsSpan())
             {
-                if (!submitted.Contains(command)
-                    && Command.Decode(command) is not (Command.UseRules or Command.UseSettings or Command.UseVersion))
+                if (!submitted.Contains(command) && !IsOfLeader(command))
                     Break(LogInvariant.Validity, $"nobody asked for {command}");
             }
         }
@@ -223,6 +222,10 @@ internal sealed class LogInvariants
             Break(LogInvariant.Validity, $"nobody asked for {entry}");
         }
     }
+
+    // A leader proposes these by itself, and may repeat one that old data has.
+    private static bool IsOfLeader(Value command) =>
+        Command.Decode(command) is Command.UseRules or Command.UseSettings or Command.UseVersion;
 
     // The leader promotes added nodes by itself, so no client has asked for this configuration.
     private bool IsPromotion(Configuration next) =>
@@ -244,7 +247,7 @@ internal sealed class LogInvariants
         if (!copies.TryGetValue(command, out var left))
             return;
         copies[command] = left - 1;
-        if (left == 0)
+        if (left == 0 && !IsOfLeader(command))
             Break(LogInvariant.RefusedIsNotProposed, $"more copies of {Command.Describe(command)} were proposed or refused than had been sent; this one was {how}");
     }
 

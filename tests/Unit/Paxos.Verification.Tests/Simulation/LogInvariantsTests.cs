@@ -40,6 +40,18 @@ public sealed class LogInvariantsTests
     }
 
     [Fact]
+    public void A_leader_may_return_to_the_settings_of_old_data()
+    {
+        var settings = new Command.UseSettings(new ReplicatedSettings(Settings)).Encode();
+        invariants.Submitted(ImmutableArray.Create(settings));
+
+        invariants.UseUp(Batch(1, 1000, settings));
+        invariants.UseUp(Batch(2, 2000, settings));
+
+        Assert.Null(invariants.Broken);
+    }
+
+    [Fact]
     public void An_honest_history_breaks_nothing()
     {
         schedule.Step(1_000_000);
