@@ -31,6 +31,8 @@ internal sealed class DrawnFaults : IFaultSource
         [(Moment.Persisting, RandomKind.PowerLoss)] = 6,
         [(Moment.Persisted, RandomKind.Crash)] = 12,
         [(Moment.Persisted, RandomKind.PowerLoss)] = 6,
+        // Only an orderly stop ends a watch, and each deployment does that.
+        [(Moment.Changed, RandomKind.Stop)] = 16,
     };
 
     // The moments of a lock's holder. Its mistake is a write after a check, or after a read that the check has guarded.
@@ -86,7 +88,7 @@ internal sealed class DrawnFaults : IFaultSource
 
     public RandomFault? Take(AppEvent? seen)
     {
-        if (seen?.Moment >= Moment.Sending || (seen?.Moment == Moment.BeforeWrite && !HasAllKinds))
+        if (seen?.Moment is Moment.Sending or Moment.Answered || (seen?.Moment == Moment.BeforeWrite && !HasAllKinds))
             return null;
         if (seen is not null)
             recent.Enqueue((Now, seen));
@@ -137,6 +139,7 @@ internal sealed class DrawnFaults : IFaultSource
                 || (isAtLock && moment == Moment.LockChecked && facts.HasCheckedLock)
                 || (isAtLock && moment == Moment.BeforeWrite && facts.HasWrittenUnderLock && HasAllKinds)
             from kind in isAtLock ? [RandomKind.Pause] : kinds
+            where moment != Moment.Changed || kind == RandomKind.Stop
             from _ in Enumerable.Range(0, isAtLock ? AtLock.GetValueOrDefault(moment) : Favorites.GetValueOrDefault((moment, kind), 1))
             select (Kind: kind, Moment: moment);
         var chosen = random.Pick(choices.ToList());

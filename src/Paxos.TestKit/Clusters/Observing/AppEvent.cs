@@ -20,7 +20,7 @@ internal enum Moment
     MessageSent,
     BeforeWrite,
 
-    // Only DrawnApiFaults uses these.
+    // DrawnFaults uses only Changed, and only for an orderly stop.
     Sending,
     Answered,
     Changed,
