@@ -49,7 +49,8 @@ internal sealed class RecordedShapes : IShapeRecords
                 throw new PaxosConfigurationException(
                     $"{misreading} Nothing was changed, so the last release still starts. Declare each of them as before. "
                     + "[JsonPropertyName] keeps the stored name of a property, and an enum member can keep its number with '= N'. "
-                    + $"If no log entry, snapshot or running release uses them, delete the file {path} instead. See docs/guide/changes.md.");
+                    + $"If no log entry, snapshot or running release uses them, delete the file {path} instead. "
+                    + "See docs/guide/changes.md.");
             }
             if (recorded is not null || own is not { Commands: null, State: null })
                 Begin(machine.Name, own, recorded);

@@ -25,6 +25,8 @@ internal sealed class ProjectSources(string name, string assembly, OutputKind ki
     // Leaves out System.Linq.Async.dll. Both it and .NET define the class AsyncEnumerable, so calls such as FirstAsync would be ambiguous.
     private static IEnumerable<MetadataReference> References(string assembly) => ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
         .Where(path => Path.GetFileName(path) != assembly + ".dll" && Path.GetFileName(path) != "System.Linq.Async.dll")
+        // The namespace Paxos.Paths of the tests would hide the CLI's class Paths.
+        .Where(path => path != typeof(Repository).Assembly.Location)
         .Select(path => MetadataReference.CreateFromFile(path));
 
     // From the .proto files and for JSON, the implicit usings, and the assembly's attributes.
