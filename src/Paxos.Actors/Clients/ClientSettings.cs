@@ -116,7 +116,7 @@ internal sealed class ClientSettings
     public string? WhyForbidden(IEnumerable<string> hosts) =>
         FirstUnprotected(hosts) is { } host ? $"The contact {host} is not a loopback address, {exposure}" : null;
 
-    /// <summary>Returns a warning if the client would call one of these members unprotected and without a permission, or null.</summary>
+    /// <summary>Returns a warning if one of these members is on another machine that the settings do not permit, or null.</summary>
     public string? WhyExposed(IEnumerable<string> hosts) =>
         FirstUnprotected(hosts) is { } host ? $"This app may call the member at {host}, which is not on loopback, {exposure}" : null;
 

@@ -21,7 +21,7 @@ internal sealed class RecentSenders(NodeContext node, Formation formation)
 
     public bool Contains(Member member) => All.Any(sender => sender.Member == member);
 
-    /// <summary>Returns false if a node with this id is heard, and each such node has a genesis.</summary>
+    /// <summary>Returns true if no node with this id has sent a recent heartbeat, or if one of them has no genesis.</summary>
     public bool MayBeNew(NodeId peer) =>
         !others.Exists(sender => sender.Member.Id == peer) || others.Exists(sender => sender.Member.Id == peer && sender.IsEmpty);
 

@@ -7,14 +7,14 @@ namespace Paxos.Actors.Members;
 
 /// <summary>Collects the recorded shapes that the members offer to a node without a genesis.</summary>
 /// <remarks>
-/// Invariant: a node joins with the records of its cluster, and only if its release reads all that they have. Its own release cannot tell
-/// it which parts the log has, and which ones the other members lack.
+/// Invariant: a new node copies the members' records, and joins only if its release can read every recorded command. From its own
+/// release, the node cannot tell which properties the log contains, or which ones the other members lack.
 /// </remarks>
 internal sealed class ShapeOffers(IShapeRecords? own, Formation formation)
 {
     private readonly List<(Lineage Cluster, NodeId Member, Value Records)> offers = [];
 
-    // A conflict stays, because the next member may lag, and know fewer of the logged types.
+    // A later offer does not clear a conflict, because its member may lag and know fewer of the logged types.
     private readonly Dictionary<Lineage, string> conflicts = [];
 
     /// <summary>True if this node refuses the cluster that it has heard last. It must not ask self-healing to add it then.</summary>
@@ -37,7 +37,7 @@ internal sealed class ShapeOffers(IShapeRecords? own, Formation formation)
         return conflicts.GetValueOrDefault(cluster);
     }
 
-    /// <summary>Call this before the genesis is written. Until then, the node has no file that could refuse the members' release.</summary>
+    /// <summary>Copies the offered records to the file. Call this just before the genesis is written.</summary>
     public void AdoptFor(Configuration genesis)
     {
         own?.Adopt(offers.Where(offer => offer.Cluster == genesis.Lineage).Select(offer => offer.Records));

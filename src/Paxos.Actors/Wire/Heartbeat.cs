@@ -25,7 +25,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="BypassesQuarantines">True if the sender can reach the receiver in spite of a quarantine.</param>
 /// <param name="Announced">What the sender knows of the receiver's store from the receiver's heartbeats, also from earlier ones.</param>
 /// <param name="Begun">See <see cref="State.LogGroups.Begun"/>.</param>
-/// <param name="Shapes">See <see cref="State.IShapeRecords.Content"/>. Empty: the sender knows that the receiver is not new.</param>
+/// <param name="Shapes">See <see cref="State.IShapeRecords.Content"/>. Empty: the sender has none, or the receiver is not new.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,

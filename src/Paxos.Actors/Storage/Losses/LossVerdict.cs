@@ -38,7 +38,7 @@ internal sealed class LossVerdict(Identity self, OldCopyMark mark)
             || (lost.Evidence is Evidence.RoleEnd && !isAudited);
         if (!isOlderCopy)
             return (NodeState.Failed, Explain(lost));
-        // One heartbeat may reveal both the journal and the store, and the two actors that report this race.
+        // One heartbeat can show that both the journal and the store are old. Two actors report that, in either order.
         return (NodeState.Refused, Explain(Interlocked.CompareExchange(ref refusedFor, lost, null) ?? lost));
     }
 

@@ -223,7 +223,7 @@ internal sealed class LogInvariants
         }
     }
 
-    // A leader proposes these by itself, and may repeat one that old data has.
+    // A leader proposes these commands without a client. It may propose one again that the generated old data contains.
     private static bool IsOfLeader(Value command) =>
         Command.Decode(command) is Command.UseRules or Command.UseSettings or Command.UseVersion;
 
