@@ -113,6 +113,8 @@ public static class PaxosBackup
             async unfinished =>
             {
                 await Task.Run(() => WriteGroups(backup, unfinished, name, platform.Time, ct), ct).ConfigureAwait(false);
+                if (backup.Shapes.Length > 0)
+                    ShapesFile.Write(unfinished, backup.Shapes);
                 await NewCluster.FormAsync(platform, unfinished, start, backup.ReadDecisions(), ct).ConfigureAwait(false);
             }).ConfigureAwait(false);
         return summary;

@@ -286,7 +286,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <exception cref="NotAppliedException">The node cannot reach a quorum, or lacks a group that other members serve.</exception>
     public async Task BackupAsync(Stream destination, CancellationToken ct = default)
     {
-        var writer = new BackupWriter(Settings, new BackupScope(node.Board, directory.KnownGroups()));
+        var writer = new BackupWriter(Settings, new BackupScope(node.Board, directory.KnownGroups()), node.Shapes!.Content);
         if (await writer.WriteAsync(lists.All(ct), destination, ct).ConfigureAwait(false) is { Count: > 0 } omitted)
             Logger.Warning("The backup lacks these groups, because they are pending or no longer hosted: {0}.", string.Join(", ", omitted));
     }
@@ -302,7 +302,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var last = node.Board.LastCopy
             ?? throw new NotAppliedException(
                 NotAppliedReason.NotMember, "This node has not lost its files, so it makes only ordinary backups.");
-        await new BackupWriter(Settings, new BackupScope(node.Board, known: [])).WriteAsync(last, destination, ct).ConfigureAwait(false);
+        var writer = new BackupWriter(Settings, new BackupScope(node.Board, known: []), node.Shapes!.Content);
+        await writer.WriteAsync(last, destination, ct).ConfigureAwait(false);
     }
 
     /// <summary>Completes when all listeners have started, and throws the exception of one that cannot start.</summary>

@@ -26,6 +26,9 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
     /// <summary>Has the <see cref="Lineage.Id"/>, if the cluster has one. Earlier versions ignore this entry too.</summary>
     public const string LineageEntry = "lineage.txt";
 
+    /// <summary>Has the JSON of the node's <see cref="ShapesFile"/>, if there is one. Earlier versions ignore this entry too.</summary>
+    public const string ShapesEntry = "shapes";
+
     /// <summary>Marks a backup that a node wrote without a quorum. Earlier versions ignore this entry too.</summary>
     public const string IncompleteEntry = "possibly-incomplete.txt";
 

@@ -22,7 +22,7 @@ internal sealed class BackupFile : IDisposable
     private static readonly string[] EntryPrefixes =
     [
         BackupContents.EntryOf(""), BackupContents.Entry, BackupContents.DecisionsEntry, BackupContents.RetiredEntry,
-        BackupContents.OmittedEntry, BackupContents.LineageEntry, BackupContents.IncompleteEntry,
+        BackupContents.OmittedEntry, BackupContents.LineageEntry, BackupContents.ShapesEntry, BackupContents.IncompleteEntry,
     ];
 
     private readonly ZipArchive archive;
@@ -35,7 +35,8 @@ internal sealed class BackupFile : IDisposable
         if (archive.GetEntry(BackupContents.LineageEntry) is not null)
             ClusterId = BackupContents.DecodeLineage(ReadAll(BackupContents.LineageEntry));
         if (Contents.HasRanges)
-            Retired = ReadRanges();
+            Retired = RetiredRanges.Decode(ReadChecksummed(BackupContents.RetiredEntry));
+        Shapes = archive.GetEntry(BackupContents.ShapesEntry) is null ? [] : ReadChecksummed(BackupContents.ShapesEntry);
     }
 
     public BackupContents Contents { get; }
@@ -44,6 +45,9 @@ internal sealed class BackupFile : IDisposable
     public IReadOnlyList<string> Omitted { get; }
 
     public RetiredRanges Retired { get; }
+
+    /// <summary>The JSON of a <see cref="ShapesFile"/>. Empty: the backup has none.</summary>
+    public byte[] Shapes { get; }
 
     public bool IsPossiblyIncomplete => archive.GetEntry(BackupContents.IncompleteEntry) is not null;
 
@@ -128,12 +132,12 @@ internal sealed class BackupFile : IDisposable
         }
     }
 
-    private RetiredRanges ReadRanges()
+    private byte[] ReadChecksummed(string entry)
     {
-        using var checksummed = new SnapshotReader(Read(BackupContents.RetiredEntry));
+        using var checksummed = new SnapshotReader(Read(entry));
         using var bytes = new MemoryStream();
         checksummed.CopyTo(bytes);
-        return RetiredRanges.Decode(bytes.ToArray());
+        return bytes.ToArray();
     }
 
     private byte[] ReadAll(string entry)

@@ -9,7 +9,6 @@ using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Membership;
-using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Backups;
 
@@ -18,7 +17,10 @@ namespace Paxos.Actors.Backups;
 /// moment after the call, so the copy has everything that was acknowledged before the call. The decisions come last, so the copy also has
 /// each decision that was acknowledged before one of its writes began.
 /// </summary>
-internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope)
+/// <param name="shapes">
+/// See <see cref="IShapeRecords.Content"/>. It is read before the groups, so it never names a version that their copies have not reached.
+/// </param>
+internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope, Value shapes)
 {
     /// <summary>Returns the groups that the backup omits.</summary>
     /// <param name="destination">Gets nothing if the cluster cannot be read, or if the backup would not be whole.</param>
@@ -76,9 +78,11 @@ internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope)
                     await WriteAsync(archive, decisions, hasAny, ct).ConfigureAwait(false));
                 if (all.Retired() is { IsEmpty: false } retired)
                 {
-                    Write(archive, retired, ct);
+                    Write(archive, BackupContents.RetiredEntry, retired.Encode().Span, ct);
                     contents = contents with { HasRanges = true };
                 }
+                if (!shapes.Bytes.IsEmpty)
+                    Write(archive, BackupContents.ShapesEntry, shapes.Bytes.Span, ct);
                 if (omitted.Count > 0)
                 {
                     using var list = archive.CreateEntry(BackupContents.OmittedEntry, CompressionLevel.NoCompression).Open();
@@ -117,11 +121,11 @@ internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope)
         writer.Complete();
     }
 
-    private void Write(ZipArchive archive, RetiredRanges retired, CancellationToken ct)
+    private void Write(ZipArchive archive, string name, ReadOnlySpan<byte> bytes, CancellationToken ct)
     {
-        using var entry = archive.CreateEntry(BackupContents.RetiredEntry, CompressionLevel.Fastest).Open();
+        using var entry = archive.CreateEntry(name, CompressionLevel.Fastest).Open();
         using var writer = Checksummed(entry, GroupId.Default, slot: 0, ct);
-        writer.Write(retired.Encode().Span);
+        writer.Write(bytes);
         writer.Complete();
     }
 

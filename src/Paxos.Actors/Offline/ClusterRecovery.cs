@@ -76,7 +76,10 @@ internal static class ClusterRecovery
                 ClusterId = id,
                 Retired = old.Decisions?.Store.Retired ?? default,
             };
-            CopyAssumedSettings(survivor, unfinished);
+            if (!AssumedSettingsFile.IsDamaged(survivor))
+                CopyFile(AssumedSettingsFile.Name, survivor, unfinished);
+            // If this file is damaged, the new node warns of it, and starts.
+            CopyFile(ShapesFile.Name, survivor, unfinished);
             await Task.Run(() => Write(platform, old, unfinished, start, ct), ct).ConfigureAwait(false);
             var decisions = old.Decisions?.Read(withOpen: !leavesUndecided || old.UnsureDecisions.Count == 0) ?? [];
             await NewCluster.FormAsync(platform, unfinished, start, decisions, ct).ConfigureAwait(false);
@@ -113,11 +116,11 @@ internal static class ClusterRecovery
         }
     }
 
-    private static void CopyAssumedSettings(string survivor, string directory)
+    private static void CopyFile(string name, string survivor, string directory)
     {
-        var file = Path.Combine(survivor, AssumedSettingsFile.Name);
-        if (File.Exists(file) && !AssumedSettingsFile.IsDamaged(survivor))
-            new DurableFile().Replace(Path.Combine(directory, AssumedSettingsFile.Name), File.ReadAllBytes(file));
+        var file = Path.Combine(survivor, name);
+        if (File.Exists(file))
+            new DurableFile().Replace(Path.Combine(directory, name), File.ReadAllBytes(file));
     }
 
     private static void Copy(OfflineSnapshot snapshot, string directory, string cluster, TimeProvider time)

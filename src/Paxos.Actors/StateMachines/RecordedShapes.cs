@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text;
 using System.Text.Json;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
@@ -17,28 +16,30 @@ namespace Paxos.Actors.StateMachines;
 /// </remarks>
 internal sealed class RecordedShapes : IShapeRecords
 {
-    public const string FileName = "shapes";
-
     private const int MaxNamedLosses = 10;
 
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, ShapeRecord> records = new();
     private readonly ConcurrentDictionary<string, ShapeRecord> release = new();
     private readonly ILoggingAdapter logger;
+    private readonly string directory;
     private readonly string path;
     private byte[] written = [];
     private bool hasFailed;
-    private Value content;
+
+    // Read without the lock, so that a slow write of the file delays no heartbeat.
+    private volatile byte[] content = [];
 
     /// <summary>Checks the release, and writes nothing. So call this before the data directory is opened.</summary>
     /// <exception cref="PaxosConfigurationException">The release would read stored commands or snapshots differently.</exception>
     public RecordedShapes(PaxosSettings settings, IReadOnlyList<MachineSetup> machines, ILoggingAdapter logger)
     {
         this.logger = logger;
-        path = Path.GetFullPath(Path.Combine(settings.DataDirectory, FileName));
+        directory = Path.GetFullPath(settings.DataDirectory);
+        path = Path.Combine(directory, ShapesFile.Name);
         if (settings.IsSingleNode || machines.Count == 0)
             return;
-        if (File.Exists(Path.Combine(settings.DataDirectory, DataDirectory.IdentityName)))
+        if (File.Exists(Path.Combine(directory, DataDirectory.IdentityName)))
             Read();
         foreach (var machine in machines)
         {
@@ -57,14 +58,7 @@ internal sealed class RecordedShapes : IShapeRecords
         }
     }
 
-    public Value Content
-    {
-        get
-        {
-            lock (gate)
-                return content;
-        }
-    }
+    public Value Content => new(content);
 
     /// <summary>Returns null if the machine is not checked. Any thread may call it.</summary>
     public (ShapeRecord Release, ShapeRecord Recorded)? Of(string machine) =>
@@ -118,14 +112,12 @@ internal sealed class RecordedShapes : IShapeRecords
         lock (gate)
         {
             var sorted = records.ToArray().OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary();
-            var json = JsonSerializer.Serialize(sorted, ShapeRecordFormat.Default.DictionaryStringShapeRecord);
-            var bytes = ChecksummedText.Encode($"{json}\n");
-            content = new Value(Encoding.UTF8.GetBytes(json));
+            var json = content = JsonSerializer.SerializeToUtf8Bytes(sorted, ShapeRecordFormat.Default.DictionaryStringShapeRecord);
             try
             {
-                if (!bytes.AsSpan().SequenceEqual(written))
-                    new DurableFile().Replace(path, bytes);
-                (written, hasFailed) = (bytes, false);
+                if (!json.AsSpan().SequenceEqual(written))
+                    ShapesFile.Write(directory, json);
+                (written, hasFailed) = (json, false);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -170,17 +162,13 @@ internal sealed class RecordedShapes : IShapeRecords
 
     private void Read()
     {
-        if (!File.Exists(path))
-            return;
         try
         {
-            var bytes = File.ReadAllBytes(path);
-            var json = Encoding.UTF8.GetString(bytes).Split('\n')[0];
-            if (!bytes.AsSpan().SequenceEqual(ChecksummedText.Encode($"{json}\n")))
-                throw new IOException("Its checksum does not match.");
-            foreach (var (machine, record) in Parse(Encoding.UTF8.GetBytes(json)))
+            if (ShapesFile.Read(directory) is not [_, ..] json)
+                return;
+            foreach (var (machine, record) in Parse(json))
                 records[machine] = record;
-            written = bytes;
+            written = json;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {

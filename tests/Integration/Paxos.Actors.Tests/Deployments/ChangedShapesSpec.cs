@@ -1,7 +1,9 @@
 using System.Text.Json.Serialization;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
+using Paxos.Actors.Storage;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 
@@ -138,6 +140,64 @@ public sealed class ChangedShapesSpec
             [.. Directory.GetFiles(cluster.DirectoryOf("a")).Order().Select(file => file + Convert.ToHexString(File.ReadAllBytes(file)))];
     });
 
+    [UnixTheory]
+    [InlineData("backup")]
+    [InlineData("last copy")]
+    [InlineData("disk")]
+    [Trait("Tier", "ci")]
+    public Task A_restored_cluster_refuses_a_release_that_would_misread_its_data(string source) => VirtualTime.RunAsync(async () =>
+    {
+        using var folder = new TemporaryDirectory();
+        await using var old = await Simulated.StartAsync(nodes: 1, setup: First);
+        await DeployAsync(old, Unversioned);
+        await Orders<NextOrder>(old["a"]).ApplyAsync(new(1) { DryRun = true });
+        await using var cluster = Simulated.Create(nodes: 1, setup: Unversioned);
+        if (source == "disk")
+        {
+            await old.CrashAsync("a");
+            await cluster.RecoverAsync(old.DirectoryOf("a"), "a");
+        }
+        else
+        {
+            if (source == "last copy")
+            {
+                Directory.Delete(old.DirectoryOf("a"), recursive: true);
+                await old.UntilAsync(() => old["a"].Status.State == NodeState.Failed, "a has stopped");
+            }
+            await using (var file = File.Create(folder["backup"]))
+                await (source == "backup" ? old["a"].BackupAsync(file) : old["a"].BackupLastCopyAsync(file));
+            await cluster.RestoreAsync(folder["backup"], "a");
+        }
+
+        await DoesNotStartAsync(cluster, First, "command.DryRun");
+        await DoesNotStartAsync(cluster, PaxosSetup.Empty.WithMachine(Name, () => new Renumbered()), "Fast of state.Last is written");
+
+        await DeployAsync(cluster, Release<LastOrder>());
+        Assert.Equal(2, await Orders<LastOrder>(cluster["a"]).ApplyAsync(new() { IsUrgent = true }));
+    });
+
+    [Theory]
+    [InlineData("missing", false)]
+    [InlineData("damaged", true)]
+    [Trait("Tier", "ci")]
+    public Task A_recovery_needs_no_intact_record(string fault, bool warns) => VirtualTime.RunAsync(async () =>
+    {
+        await using var old = await Simulated.StartAsync(nodes: 1, setup: First);
+        await Orders<Order>(old["a"]).ApplyAsync(new(1));
+        await old.CrashAsync("a");
+        if (fault == "missing")
+            File.Delete(FileOf(old, "a"));
+        else
+            File.WriteAllText(FileOf(old, "a"), "{");
+        await using var cluster = Simulated.Create(nodes: 1, setup: First);
+
+        await cluster.RecoverAsync(old.DirectoryOf("a"), "a");
+        await DeployAsync(cluster, First);
+
+        Assert.Equal(2, await Orders<Order>(cluster["a"]).ApplyAsync(new(1)));
+        Assert.Equal(warns, cluster.Lines("a", $"{FileOf(cluster, "a")} cannot be read").Count > 0);
+    });
+
     [Theory]
     [InlineData("missing", null)]
     [InlineData("damaged", "cannot be read")]
@@ -198,7 +258,7 @@ public sealed class ChangedShapesSpec
 
     private static IStateMachineClient<TCommand, int> Orders<TCommand>(IPaxos paxos) => paxos.StateMachine<TCommand, int>(Name);
 
-    private static string FileOf(SimulatedCluster cluster, string node) => Path.Combine(cluster.DirectoryOf(node), RecordedShapes.FileName);
+    private static string FileOf(SimulatedCluster cluster, string node) => Path.Combine(cluster.DirectoryOf(node), ShapesFile.Name);
 
     private static async Task DeployAsync(SimulatedCluster cluster, PaxosSetup release)
     {

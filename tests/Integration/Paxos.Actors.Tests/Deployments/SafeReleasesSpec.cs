@@ -227,7 +227,7 @@ public sealed class SafeReleasesSpec
 
     private static Task<int> ApplyAsync<TMove>(IPaxos node, TMove move) => Stock<TMove, Peek>(node).ApplyAsync(new(move));
 
-    private static string FileOf(SimulatedCluster cluster, string node) => Path.Combine(cluster.DirectoryOf(node), RecordedShapes.FileName);
+    private static string FileOf(SimulatedCluster cluster, string node) => Path.Combine(cluster.DirectoryOf(node), ShapesFile.Name);
 
     private static async Task DeployAsync(SimulatedCluster cluster, PaxosSetup release, params string[] nodes)
     {
