@@ -48,6 +48,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
 
     private readonly NodeContext node;
     private readonly DataDirectory directory;
+    private readonly RecordedShapes shapes;
     private readonly PaxosSetup setup;
     private readonly bool? usesTls;
     private readonly IActorRef endpoint;
@@ -73,7 +74,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var hasTls = new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl");
         usesTls = Tls.Of(system) is { AcceptsBoth: true } ? null : hasTls;
         var spares = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.CreateSpare());
-        var shapes = new RecordedShapes(Settings, setup.Machines, Logger);
+        shapes = new RecordedShapes(Settings, setup.Machines, Logger);
         (directory, node) = NodeSetup.Open(system, Settings, setup, Ports, shapes);
         IsNew = !directory.IsFormed;
         var sessionKeys = setup.Users is null ? null : new SessionKeyCheck(setup.Users, node.Platform.Time);
@@ -286,7 +287,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <exception cref="NotAppliedException">The node cannot reach a quorum, or lacks a group that other members serve.</exception>
     public async Task BackupAsync(Stream destination, CancellationToken ct = default)
     {
-        var writer = new BackupWriter(Settings, new BackupScope(node.Board, directory.KnownGroups()), node.Shapes!.Content);
+        var writer = new BackupWriter(Settings, new BackupScope(node.Board, directory.KnownGroups()), shapes);
         if (await writer.WriteAsync(lists.All(ct), destination, ct).ConfigureAwait(false) is { Count: > 0 } omitted)
             Logger.Warning("The backup lacks these groups, because they are pending or no longer hosted: {0}.", string.Join(", ", omitted));
     }
@@ -302,7 +303,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var last = node.Board.LastCopy
             ?? throw new NotAppliedException(
                 NotAppliedReason.NotMember, "This node has not lost its files, so it makes only ordinary backups.");
-        var writer = new BackupWriter(Settings, new BackupScope(node.Board, known: []), node.Shapes!.Content);
+        var writer = new BackupWriter(Settings, new BackupScope(node.Board, known: []), shapes);
         await writer.WriteAsync(last, destination, ct).ConfigureAwait(false);
     }
 

@@ -5,6 +5,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Settings;
 using Paxos.Actors.SingleDecree;
 using Paxos.Actors.State;
+using Paxos.Actors.StateMachines;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -17,10 +18,7 @@ namespace Paxos.Actors.Backups;
 /// moment after the call, so the copy has everything that was acknowledged before the call. The decisions come last, so the copy also has
 /// each decision that was acknowledged before one of its writes began.
 /// </summary>
-/// <param name="shapes">
-/// See <see cref="IShapeRecords.Content"/>. It is read before the groups, so it never names a version that their copies have not reached.
-/// </param>
-internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope, Value shapes)
+internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope, RecordedShapes shapes)
 {
     /// <summary>Returns the groups that the backup omits.</summary>
     /// <param name="destination">Gets nothing if the cluster cannot be read, or if the backup would not be whole.</param>
@@ -39,7 +37,7 @@ internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope, Va
         foreach (var group in scope.Open.Select(log => log.Group))
         {
             if (last.Freeze(group) is var (slot, view) && slot > 0)
-                copies.Add(new FrozenState(group, slot, view, GroupRoster.Empty));
+                copies.Add(new FrozenState(group, slot, view, GroupRoster.Empty, shapes.Of(group.ToString())?.Recorded));
             else if (group == GroupId.Default)
                 throw new NotAppliedException(
                     NotAppliedReason.NotMember, "This node had not read its log when it lost its files. Ask another node.");
@@ -81,8 +79,9 @@ internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope, Va
                     Write(archive, BackupContents.RetiredEntry, retired.Encode().Span, ct);
                     contents = contents with { HasRanges = true };
                 }
-                if (!shapes.Bytes.IsEmpty)
-                    Write(archive, BackupContents.ShapesEntry, shapes.Bytes.Span, ct);
+                var records = copies.Where(copy => copy.Shapes is not null).ToDictionary(copy => $"{copy.Group}", copy => copy.Shapes!);
+                if (records.Count > 0)
+                    Write(archive, BackupContents.ShapesEntry, ShapeRecord.Encode(records), ct);
                 if (omitted.Count > 0)
                 {
                     using var list = archive.CreateEntry(BackupContents.OmittedEntry, CompressionLevel.NoCompression).Open();
@@ -105,9 +104,9 @@ internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope, Va
         return omitted;
     }
 
-    private static async Task<FrozenState> FreezeAsync(LogGroup group, CancellationToken ct)
+    private async Task<FrozenState> FreezeAsync(LogGroup group, CancellationToken ct)
     {
-        var freeze = new FreezeQuestion(group.Group);
+        var freeze = new FreezeQuestion(group.Group, shapes);
         (await group.ClientAsync(ct).ConfigureAwait(false)).Tell(new LogRead(freeze, IsLocal: false), Akka.Actor.ActorRefs.NoSender);
         using var ending = group.Ended.Register(() => freeze.Fail(NodeEnd.Unanswered()));
         return await freeze.Answered.WaitAsync(ct).ConfigureAwait(false);
@@ -151,10 +150,12 @@ internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope, Va
     private SnapshotWriter Checksummed(Stream entry, GroupId group, ulong slot, CancellationToken ct) =>
         new(entry, new SnapshotHeader(settings.Cluster, group, settings.Node, slot), sync: () => { }, ct);
 
-    private sealed record FrozenState(GroupId Group, ulong Slot, ISnapshotView View, GroupRoster Roster);
+    private sealed record FrozenState(GroupId Group, ulong Slot, ISnapshotView View, GroupRoster Roster, ShapeRecord? Shapes);
 
-    private sealed class FreezeQuestion(GroupId group) : AwaitedQuestion<FrozenState>
+    private sealed class FreezeQuestion(GroupId group, RecordedShapes shapes) : AwaitedQuestion<FrozenState>
     {
-        protected override FrozenState Answer(Replica replica) => new(group, replica.AppliedSlot, replica.Freeze(), replica.Roster);
+        // The record is read with the state, so that both have the same version.
+        protected override FrozenState Answer(Replica replica) =>
+            new(group, replica.AppliedSlot, replica.Freeze(), replica.Roster, shapes.Of(group.ToString())?.Recorded);
     }
 }

@@ -5,6 +5,7 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Actors.StateMachines;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -76,10 +77,9 @@ internal static class ClusterRecovery
                 ClusterId = id,
                 Retired = old.Decisions?.Store.Retired ?? default,
             };
-            if (!AssumedSettingsFile.IsDamaged(survivor))
-                CopyFile(AssumedSettingsFile.Name, survivor, unfinished);
-            // If this file is damaged, the new node warns of it, and starts.
-            CopyFile(ShapesFile.Name, survivor, unfinished);
+            CopyAssumedSettings(survivor, unfinished);
+            if (old.Shapes.Records.Count > 0)
+                ShapesFile.Write(unfinished, ShapeRecord.Encode(old.Shapes.Records));
             await Task.Run(() => Write(platform, old, unfinished, start, ct), ct).ConfigureAwait(false);
             var decisions = old.Decisions?.Read(withOpen: !leavesUndecided || old.UnsureDecisions.Count == 0) ?? [];
             await NewCluster.FormAsync(platform, unfinished, start, decisions, ct).ConfigureAwait(false);
@@ -116,11 +116,11 @@ internal static class ClusterRecovery
         }
     }
 
-    private static void CopyFile(string name, string survivor, string directory)
+    private static void CopyAssumedSettings(string survivor, string directory)
     {
-        var file = Path.Combine(survivor, name);
-        if (File.Exists(file))
-            new DurableFile().Replace(Path.Combine(directory, name), File.ReadAllBytes(file));
+        var file = Path.Combine(survivor, AssumedSettingsFile.Name);
+        if (File.Exists(file) && !AssumedSettingsFile.IsDamaged(survivor))
+            new DurableFile().Replace(Path.Combine(directory, AssumedSettingsFile.Name), File.ReadAllBytes(file));
     }
 
     private static void Copy(OfflineSnapshot snapshot, string directory, string cluster, TimeProvider time)

@@ -55,6 +55,9 @@ internal sealed class OfflineNode : IDisposable
 
     public IReadOnlyList<Problem> Problems => problems;
 
+    /// <summary>The first use reads the file, so it must come before <see cref="Dispose"/>.</summary>
+    public OfflineShapes Shapes => field ??= OfflineShapes.Read(directory, Logs, problems.TrueForAll(problem => problem.Loses is null));
+
     /// <summary>The newest configuration that the node knows, or null.</summary>
     public Configuration? Members => Logs.Select(log => log.Newest).Append(known).MaxBy(configuration => configuration?.Epoch ?? 0);
 

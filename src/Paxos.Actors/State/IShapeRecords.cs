@@ -2,10 +2,10 @@ using Paxos.Protocol;
 
 namespace Paxos.Actors.State;
 
-/// <summary>The recorded shapes of the app's state machines, which the members hand to a new node and to a backup.</summary>
+/// <summary>The recorded shapes of the app's state machines, which the members hand to a new node. Only the formation calls it.</summary>
 internal interface IShapeRecords
 {
-    /// <summary>The records, as a member offers them. Empty: it has none. Any thread may read it.</summary>
+    /// <summary>The records, as a member offers them. Empty: it has none.</summary>
     Value Content { get; }
 
     /// <summary>Returns why this release must not join a member that has these records, or null.</summary>

@@ -82,7 +82,7 @@ internal sealed class RecordedShapes : IShapeRecords
     public void Agree(string machine) => Change(machine, (_, recorded) => recorded with { Agreed = null });
 
     public string? ConflictWith(Value offer) => (
-        from each in Parse(offer.Bytes.Span)
+        from each in ShapeRecord.Decode(offer.Bytes.Span)
         where release.ContainsKey(each.Key)
         let misreading = Misreading(each.Key, release[each.Key], each.Value)
         where misreading is not null
@@ -93,7 +93,8 @@ internal sealed class RecordedShapes : IShapeRecords
     {
         lock (gate)
         {
-            foreach (var machine in offers.SelectMany(offer => Parse(offer.Bytes.Span)).GroupBy(each => each.Key, each => each.Value))
+            var offered = offers.SelectMany(offer => ShapeRecord.Decode(offer.Bytes.Span));
+            foreach (var machine in offered.GroupBy(each => each.Key, each => each.Value))
             {
                 // A member that lags may not have reached the version in force.
                 var record = machine.OrderBy(each => each.Version).Last();
@@ -111,11 +112,11 @@ internal sealed class RecordedShapes : IShapeRecords
             return true;
         lock (gate)
         {
-            var sorted = records.ToArray().OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary();
-            var json = content = JsonSerializer.SerializeToUtf8Bytes(sorted, ShapeRecordFormat.Default.DictionaryStringShapeRecord);
+            var json = content = ShapeRecord.Encode(records.ToArray());
             try
             {
-                if (!json.AsSpan().SequenceEqual(written))
+                // A node that joins again has set the file aside since it read it.
+                if (!json.AsSpan().SequenceEqual(written) || !File.Exists(path))
                     ShapesFile.Write(directory, json);
                 (written, hasFailed) = (json, false);
             }
@@ -131,9 +132,6 @@ internal sealed class RecordedShapes : IShapeRecords
             return !hasFailed;
         }
     }
-
-    private static Dictionary<string, ShapeRecord> Parse(ReadOnlySpan<byte> json) =>
-        JsonSerializer.Deserialize(json, ShapeRecordFormat.Default.DictionaryStringShapeRecord) ?? [];
 
     private static string? Misreading(string machine, ShapeRecord own, ShapeRecord? recorded) => recorded?.LossesIn(own) is [_, ..] losses
         ? $"This release would misread the commands or snapshots of version {recorded.Version} of the state machine '{machine}': "
@@ -164,9 +162,8 @@ internal sealed class RecordedShapes : IShapeRecords
     {
         try
         {
-            if (ShapesFile.Read(directory) is not [_, ..] json)
-                return;
-            foreach (var (machine, record) in Parse(json))
+            var json = ShapesFile.Read(directory);
+            foreach (var (machine, record) in ShapeRecord.Decode(json))
                 records[machine] = record;
             written = json;
         }

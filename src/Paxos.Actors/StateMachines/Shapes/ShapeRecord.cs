@@ -44,6 +44,14 @@ internal sealed record ShapeRecord
         };
     }
 
+    /// <summary>Returns one line of JSON with the records of these machines.</summary>
+    public static byte[] Encode(IEnumerable<KeyValuePair<string, ShapeRecord>> records) => JsonSerializer.SerializeToUtf8Bytes(
+        records.OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary(), ShapeRecordFormat.Default.DictionaryStringShapeRecord);
+
+    /// <summary>Returns the records by machine. Empty bytes have no records.</summary>
+    public static Dictionary<string, ShapeRecord> Decode(ReadOnlySpan<byte> json) =>
+        json.IsEmpty ? [] : JsonSerializer.Deserialize(json, ShapeRecordFormat.Default.DictionaryStringShapeRecord) ?? [];
+
     /// <summary>Returns the description of a release with the types that the record of this node does not show as logged.</summary>
     public ShapeRecord Following(ShapeRecord? recorded)
     {

@@ -22,7 +22,7 @@ internal static class NewDirectory
     [
         DataDirectory.IdentityName, DataDirectory.JournalName, $"{DataDirectory.JournalName}-wal", $"{DataDirectory.JournalName}-shm",
         $"{DataDirectory.JournalName}-journal", DataDirectory.Snapshots, DataDirectory.AddressesName, ProtocolsFile.Name, RegisterGroupsFile.Name,
-        Scratch, DataDirectory.JournalName + SqliteEnd.Suffix,
+        Scratch, DataDirectory.JournalName + SqliteEnd.Suffix, AssumedSettingsFile.Name, ShapesFile.Name,
         DataDirectory.StoreName, $"{DataDirectory.StoreName}-wal", $"{DataDirectory.StoreName}-shm", $"{DataDirectory.StoreName}-journal",
     ];
 

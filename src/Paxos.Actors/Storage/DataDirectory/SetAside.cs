@@ -17,7 +17,7 @@ internal sealed class SetAside(string directory, DurableFile files)
     [
         DataDirectory.IdentityName, $"{DataDirectory.StoreName}*", DataDirectory.Snapshots, DurableEndFile.Name, ProtocolsFile.Name,
         RegisterGroupsFile.Name, AssumedSettingsFile.Name, OldCopyMark.Name, JournalEnds.Name, DataDirectory.LeftDatabaseName,
-        PeerStoresFile.Name, DataDirectory.Segments,
+        PeerStoresFile.Name, ShapesFile.Name, DataDirectory.Segments,
         $"{DataDirectory.JournalName}-*", DataDirectory.JournalName,
     ];
 

@@ -92,6 +92,8 @@ internal static class RecoverCommand
             yield return "Missing: some decisions with long names, because this node knew only their values.";
         foreach (var problem in old.Problems.Where(problem => problem.Loses is not null))
             yield return $"Missing: {problem.Loses}. {problem.What}";
+        if (old.Shapes.Damage is { } damage)
+            yield return $"Missing: the record of the app's commands, so start the release that the old node ran last. {damage}";
         foreach (var line in Names("These names have lost their values, and are undecided now:", old.Decisions?.Lost ?? []))
             yield return line;
         var unsure = leavesUndecided

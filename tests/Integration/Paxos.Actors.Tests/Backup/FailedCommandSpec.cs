@@ -96,6 +96,20 @@ public sealed class FailedCommandSpec
         Assert.True(failures > 5);
     });
 
+    [Theory]
+    [InlineData(ShapesFile.Name)]
+    [InlineData(AssumedSettingsFile.Name)]
+    public async Task A_repeated_command_deletes_the_files_that_a_killed_one_has_copied(string name)
+    {
+        using var directory = new TemporaryDirectory();
+        foreach (var file in (string[])[NewDirectory.Marker, name, $"{name}.new"])
+            File.WriteAllText(directory[file], "");
+
+        await NewDirectory.FillAsync(directory.Path, _ => Task.CompletedTask);
+
+        Assert.Empty(Directory.GetFiles(directory.Path, $"{name}*"));
+    }
+
     [Fact]
     [Trait("Tier", "ci")]
     public Task Segments_that_a_move_has_left_damaged_do_not_stop_the_node() => VirtualTime.RunAsync(async () =>

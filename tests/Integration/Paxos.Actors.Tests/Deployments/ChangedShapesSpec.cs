@@ -4,6 +4,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Storage;
+using Paxos.Actors.Tests.Healing;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 
@@ -177,10 +178,10 @@ public sealed class ChangedShapesSpec
     });
 
     [Theory]
-    [InlineData("missing", false)]
-    [InlineData("damaged", true)]
+    [InlineData("missing")]
+    [InlineData("damaged")]
     [Trait("Tier", "ci")]
-    public Task A_recovery_needs_no_intact_record(string fault, bool warns) => VirtualTime.RunAsync(async () =>
+    public Task A_recovery_needs_no_intact_record(string fault) => VirtualTime.RunAsync(async () =>
     {
         await using var old = await Simulated.StartAsync(nodes: 1, setup: First);
         await Orders<Order>(old["a"]).ApplyAsync(new(1));
@@ -191,11 +192,64 @@ public sealed class ChangedShapesSpec
             File.WriteAllText(FileOf(old, "a"), "{");
         await using var cluster = Simulated.Create(nodes: 1, setup: First);
 
-        await cluster.RecoverAsync(old.DirectoryOf("a"), "a");
+        var recovered = await cluster.RecoverAndReportAsync(old.DirectoryOf("a"), "a");
         await DeployAsync(cluster, First);
 
         Assert.Equal(2, await Orders<Order>(cluster["a"]).ApplyAsync(new(1)));
-        Assert.Equal(warns, cluster.Lines("a", $"{FileOf(cluster, "a")} cannot be read").Count > 0);
+        Assert.Equal(fault == "damaged", recovered.Shapes.Damage?.Contains(FileOf(old, "a"), StringComparison.Ordinal) == true);
+    });
+
+    [Theory]
+    [InlineData("a backup that omits the machine")]
+    [InlineData("a disk that has lost its journal")]
+    [Trait("Tier", "ci")]
+    public Task A_restored_cluster_has_no_record_of_a_version_that_its_data_lacks(string source) => VirtualTime.RunAsync(async () =>
+    {
+        using var folder = new TemporaryDirectory();
+        await using var old = await Simulated.StartAsync(SpecJournal.Sqlite, nodes: 1, setup: First);
+        await Orders<Order>(old["a"]).ApplyAsync(new(1));
+        await DeployAsync(old, Versioned);
+        await Orders<NextOrder>(old["a"]).ApplyAsync(new(1) { DryRun = true });
+        await using var cluster = Simulated.Create(nodes: 1, setup: First);
+        if (source.Contains("backup", StringComparison.Ordinal))
+        {
+            await DeployAsync(old, PaxosSetup.Empty.WithMachine("other", () => new Counter<Line>()));
+            await using (var file = File.Create(folder["backup"]))
+                await old["a"].BackupAsync(file);
+            Assert.Equal([Name], (await cluster.RestoreAsync(folder["backup"], "a")).OmittedGroups);
+        }
+        else
+        {
+            await old.CrashAsync("a");
+            foreach (var file in Directory.GetFiles(old.DirectoryOf("a"), $"{DataDirectory.JournalName}*"))
+                File.Delete(file);
+            var recovered = await cluster.RecoverAndReportAsync(old.DirectoryOf("a"), "a", isPartial: true);
+            Assert.Equal(0, Assert.Single(recovered.Logs, log => log.Group.ToString() == Name).Snapshot!.State!.Version);
+        }
+
+        await DeployAsync(cluster, Release<NextLine>());
+
+        await Orders<NextLine>(cluster["a"]).ApplyAsync(new("tea", Note: "green"));
+        await DoesNotStartAsync(cluster, Release<Line>(), "version 0", "command.Note");
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_node_that_joins_again_has_a_record_and_so_has_its_old_data() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(HealingCluster.Heals, setup: First);
+        var aside = Path.Combine(cluster.DirectoryOf("c"), $"replaced-{cluster["c"].Status.Incarnation}");
+        await Task.WhenAll(cluster.Up.Select(cluster.StopAsync));
+        cluster.Wipe("a");
+        await cluster.RecoverAsync(cluster.DirectoryOf("b"), "a");
+        cluster.Start("a");
+
+        await cluster.Start("c", "paxos.healing.rejoin-after-restore = on").WhenQuarantined;
+        await cluster.RestartAsync("c");
+        await cluster.HasAsync("a/c");
+
+        Assert.Contains(Name, ShapeRecord.Decode(ShapesFile.Read(aside)));
+        Assert.Equal(ShapesFile.Read(aside), ShapesFile.Read(cluster.DirectoryOf("c")));
     });
 
     [Theory]

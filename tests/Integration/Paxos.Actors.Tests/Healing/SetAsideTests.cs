@@ -5,7 +5,8 @@ namespace Paxos.Actors.Tests.Healing;
 
 public sealed class SetAsideTests : IDisposable
 {
-    private static readonly string[] Data = ["journal.db", "journal.db-wal", "journal.db-end", "decisions.db", "durable-end", "segments/1"];
+    private static readonly string[] Data =
+        ["journal.db", "journal.db-wal", "journal.db-end", "decisions.db", "durable-end", "shapes", "segments/1"];
 
     private readonly TemporaryDirectory root = new();
 
