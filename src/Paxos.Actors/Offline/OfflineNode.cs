@@ -55,8 +55,7 @@ internal sealed class OfflineNode : IDisposable
 
     public IReadOnlyList<Problem> Problems => problems;
 
-    /// <summary>The first use reads the file, so it must come before <see cref="Dispose"/>.</summary>
-    public OfflineShapes Shapes => field ??= OfflineShapes.Read(directory, Logs, problems.TrueForAll(problem => problem.Loses is null));
+    public OfflineShapes Shapes { get; private set; } = null!;
 
     /// <summary>The newest configuration that the node knows, or null.</summary>
     public Configuration? Members => Logs.Select(log => log.Newest).Append(known).MaxBy(configuration => configuration?.Epoch ?? 0);
@@ -93,6 +92,7 @@ internal sealed class OfflineNode : IDisposable
         try
         {
             node.Read(database);
+            node.ReadShapes();
             return node;
         }
         catch
@@ -160,6 +160,13 @@ internal sealed class OfflineNode : IDisposable
         Records += journal.Records;
         if (problems.Count == 0 && journal.Mistake() is { } mistake)
             Add($"The journal {journalFile} is damaged ({mistake}), although all records can be read", StorageFault.WayBack("the journal"));
+    }
+
+    private void ReadShapes()
+    {
+        Shapes = OfflineShapes.Read(directory, Logs, areWhole: problems.TrueForAll(problem => problem.Loses is null));
+        if (Shapes.Damage is { } damage)
+            Add(damage, "Start the node with the release of the app that it ran last. It then writes the file again.");
     }
 
     private void ReadDecisions(OfflineJournal? journal, OfflineJournal? segments, Dictionary<string, PersistenceId> ids)

@@ -196,7 +196,9 @@ public sealed class ChangedShapesSpec
         await DeployAsync(cluster, First);
 
         Assert.Equal(2, await Orders<Order>(cluster["a"]).ApplyAsync(new(1)));
-        Assert.Equal(fault == "damaged", recovered.Shapes.Damage?.Contains(FileOf(old, "a"), StringComparison.Ordinal) == true);
+        Assert.Equal(
+            fault == "damaged" ? [$"The file {FileOf(old, "a")} cannot be read: Its checksum does not match."] : [],
+            recovered.Problems.Select(problem => problem.What));
     });
 
     [Theory]
