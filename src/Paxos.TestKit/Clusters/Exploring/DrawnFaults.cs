@@ -8,6 +8,7 @@ internal sealed class DrawnFaults : IFaultSource
 {
     private const double ChanceOfKind = 0.7;
     private const double ChanceOfLock = 0.7;
+    private const double ChanceOfLongerSession = 0.5;
     private const int MaxSkips = 4;
     private const int GapsAfterRestart = 10;
 
@@ -57,6 +58,7 @@ internal sealed class DrawnFaults : IFaultSource
 
     // The last part of a fault that outlasts a lock.
     private (TimeSpan Begin, TimeSpan End) takeover;
+    private bool hasDrawnLongerSession;
 
     public DrawnFaults(RandomKind[] allowed, TimeSpan end, FaultTargets targets, ClusterFacts facts, SeededRandom random)
     {
@@ -80,7 +82,7 @@ internal sealed class DrawnFaults : IFaultSource
 
     private TimeSpan Remaining => end - Now;
 
-    // Usually only one long pause fits. It goes to a lock if one is held, and that holder's sessions then expire too.
+    // Usually only one long pause fits. It goes to a lock if one is held, and may outlast that holder's sessions too.
     private List<HeldLease> Held => HasAllKinds && facts.Locks.Count == 0 ? facts.Sessions : facts.Locks;
 
     /// <summary>The least length of a fault after which this timeout has passed, and the other nodes have acted on it.</summary>
@@ -183,7 +185,20 @@ internal sealed class DrawnFaults : IFaultSource
             return ShortLength();
         // A fault that outlasts the longest timeout of calls also outlasts that of a client.
         var chosen = others == facts.CallTimeouts && !isAtLock ? timeouts.Max() : random.Pick(timeouts);
+        if (isAtLock && HasAllKinds)
+            chosen = DrawLongerSession(target, chosen) ?? chosen;
         return Outlasting(chosen) + random.Between(TimeSpan.Zero, chosen / 5);
+    }
+
+    // Faults that only outlast a short lock would end no session. One longer fault is enough, and leaves time for the other kinds.
+    private TimeSpan? DrawLongerSession(string holder, TimeSpan lockTimeout)
+    {
+        var session = facts.Sessions.Find(held =>
+            held.Holder.Name == holder && !held.Holder.IsDead && held.Timeout > lockTimeout && Outlasting(held.Timeout) <= Remaining);
+        if (session is null || hasDrawnLongerSession)
+            return null;
+        hasDrawnLongerSession = true;
+        return random.Chance(ChanceOfLongerSession) ? session.Timeout : null;
     }
 
     private TimeSpan ShortLength() => random.Between(Short.Min, Short.Max);
