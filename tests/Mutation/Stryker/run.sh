@@ -31,7 +31,8 @@ mutate() { # NAME PATTERN...
   rm -rf "$out"
   printf '\n== %s, %s UTC, load %s\n' "$1" "$(date -u '+%F %R')" "$(cut -d' ' -f1 /proc/loadavg)"
   # In the solution folder, Stryker would use the whole solution.
-  (cd "$here" && nice -n 19 dotnet dotnet-stryker --config-file "$config" --skip-version-check --output "$out" "${patterns[@]}")
+  (cd "$here" && PAXOS_STRYKER=1 nice -n 19 dotnet dotnet-stryker --config-file "$config" --skip-version-check --output "$out" \
+    "${patterns[@]}")
   git -C "$root" log -1 --format='%h %cs' >"$out/commit"
   reports+=("$out/reports/mutation-report.json")
 }
