@@ -26,7 +26,7 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
     /// <summary>Has the <see cref="Lineage.Id"/>, if the cluster has one. Earlier versions ignore this entry too.</summary>
     public const string LineageEntry = "lineage.txt";
 
-    /// <summary>Has the JSON of a <see cref="ShapesFile"/>, if a group has shapes. Earlier versions ignore this entry too.</summary>
+    /// <summary>Contains the recorded shapes of the state machines, if there are any. Earlier versions ignore this entry too.</summary>
     public const string ShapesEntry = "shapes";
 
     /// <summary>Marks a backup that a node wrote without a quorum. Earlier versions ignore this entry too.</summary>

@@ -154,7 +154,7 @@ internal sealed class BackupWriter(PaxosSettings settings, BackupScope scope, Re
 
     private sealed class FreezeQuestion(GroupId group, RecordedShapes shapes) : AwaitedQuestion<FrozenState>
     {
-        // The record is read with the state, so that both have the same version.
+        // The shapes are read at the same moment as the state, so that both belong to the same version of the machine.
         protected override FrozenState Answer(Replica replica) =>
             new(group, replica.AppliedSlot, replica.Freeze(), replica.Roster, shapes.Of(group.ToString())?.Recorded);
     }

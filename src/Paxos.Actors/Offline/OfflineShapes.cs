@@ -4,11 +4,14 @@ using Paxos.Actors.Storage;
 
 namespace Paxos.Actors.Offline;
 
-/// <summary>The recorded shapes that describe the logs of a node that is not running.</summary>
+/// <summary>The shapes that a stopped node has recorded, for those state machines whose data a recovery keeps.</summary>
 /// <param name="Damage">Why the file cannot be read, or null. A node runs without the file, so this does not stop a recovery.</param>
 internal sealed record OfflineShapes(IReadOnlyDictionary<string, ShapeRecord> Records, string? Damage = null)
 {
-    /// <param name="areWhole">False: a log may end before the version of its record came into force.</param>
+    /// <param name="areWhole">
+    /// False if the node has lost data. A machine may then be recovered at an earlier version, so its record is kept only if its snapshot
+    /// has reached the recorded version.
+    /// </param>
     public static OfflineShapes Read(string directory, IEnumerable<OfflineLog> logs, bool areWhole)
     {
         var fitting = new Dictionary<string, ShapeRecord>();

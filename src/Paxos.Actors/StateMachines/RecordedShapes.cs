@@ -115,7 +115,7 @@ internal sealed class RecordedShapes : IShapeRecords
             var json = content = ShapeRecord.Encode(records.ToArray());
             try
             {
-                // A node that joins again has set the file aside since it read it.
+                // If the node rejoins its cluster, it has moved the file away with its old data, after the constructor read it.
                 if (!json.AsSpan().SequenceEqual(written) || !File.Exists(path))
                     ShapesFile.Write(directory, json);
                 (written, hasFailed) = (json, false);

@@ -44,11 +44,11 @@ internal sealed record ShapeRecord
         };
     }
 
-    /// <summary>Returns one line of JSON with the records of these machines.</summary>
+    /// <summary>Serializes the records, keyed by the name of their state machine, as one line of JSON.</summary>
     public static byte[] Encode(IEnumerable<KeyValuePair<string, ShapeRecord>> records) => JsonSerializer.SerializeToUtf8Bytes(
         records.OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary(), ShapeRecordFormat.Default.DictionaryStringShapeRecord);
 
-    /// <summary>Returns the records by machine. Empty bytes have no records.</summary>
+    /// <summary>Reads what <see cref="Encode"/> has written. If the input is empty, the result is empty.</summary>
     public static Dictionary<string, ShapeRecord> Decode(ReadOnlySpan<byte> json) =>
         json.IsEmpty ? [] : JsonSerializer.Deserialize(json, ShapeRecordFormat.Default.DictionaryStringShapeRecord) ?? [];
 

@@ -82,7 +82,7 @@ internal sealed class DrawnFaults : IFaultSource
 
     private TimeSpan Remaining => end - Now;
 
-    // Usually only one long pause fits. It goes to a lock if one is held, and may outlast that holder's sessions too.
+    // An exploration usually has time for only one long pause. It targets the holder of a lock, or else the holder of a session.
     private List<HeldLease> Held => HasAllKinds && facts.Locks.Count == 0 ? facts.Sessions : facts.Locks;
 
     /// <summary>The least length of a fault after which this timeout has passed, and the other nodes have acted on it.</summary>
@@ -190,7 +190,8 @@ internal sealed class DrawnFaults : IFaultSource
         return Outlasting(chosen) + random.Between(TimeSpan.Zero, chosen / 5);
     }
 
-    // Faults that only outlast a short lock would end no session. One longer fault is enough, and leaves time for the other kinds.
+    // If a session has a longer timeout than the lock, a fault that expires the lock does not expire the session. So one fault of an
+    // exploration may last that long. More of them would leave no time for the other faults.
     private TimeSpan? DrawLongerSession(string holder, TimeSpan lockTimeout)
     {
         var session = facts.Sessions.Find(held =>
