@@ -4,7 +4,6 @@ using Paxos.Actors.Leases;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
-using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
@@ -72,7 +71,7 @@ internal static class ClusterRecovery
                 OldLocks.CheckDefaultGrace(snapshot, leases.Entries);
             }
             var (first, succession) = (node ?? old.Identity.Node, options.After(old.Succession, platform.Time));
-            var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members)
+            var start = new ClusterStart(name, first, old.ProtocolName, old.RegisterGroups, succession, old.Members)
             {
                 ClusterId = id,
                 Retired = old.Decisions?.Store.Retired ?? default,
@@ -148,9 +147,9 @@ internal static class ClusterRecovery
     // All groups of the registers have the same protocol.
     private static Dictionary<string, string> ProtocolsOf(OfflineNode old)
     {
-        var protocols = old.Logs.Where(log => log.Group == GroupId.Default || !RegisterGroups.IsOne(log.Group.ToString()))
+        var protocols = old.Logs.Where(log => !RegisterGroups.IsOne(log.Group.ToString()))
             .ToDictionary(log => log.Group.ToString(), log => log.ProtocolName);
-        protocols.TryAdd(GroupId.Default.ToString(), ProtocolNames.Paxos);
+        protocols[GroupId.Default.ToString()] = old.ProtocolName;
         return protocols;
     }
 

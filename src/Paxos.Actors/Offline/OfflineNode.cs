@@ -47,6 +47,9 @@ internal sealed class OfflineNode : IDisposable
 
     public KeyLayout RegisterGroups { get; private set; } = 1;
 
+    /// <summary>The protocol of the registers' logs, even if the node has lost those logs. One of <see cref="ProtocolNames"/>.</summary>
+    public string ProtocolName { get; private set; } = ProtocolNames.Paxos;
+
     /// <summary>The group in which the members change comes first.</summary>
     public IReadOnlyList<OfflineLog> Logs { get; private set; } = [];
 
@@ -357,6 +360,7 @@ internal sealed class OfflineNode : IDisposable
         var snapshots = Snapshots("").Concat(UsesStops ? Snapshots(SnapshotFiles.AtStop).Where(stop => stop.State is not null) : [])
             .OrderByDescending(snapshot => snapshot.Slot).ToLookup(snapshot => snapshot.Group);
         var roles = ids.Where(id => id.IsOfLog).ToLookup(id => new GroupId(id.Group), id => id.Role);
+        ProtocolName = ProtocolOf(GroupId.Default);
         Logs =
         [
             .. roles.Select(group => group.Key).Union(snapshots.Select(group => group.Key))

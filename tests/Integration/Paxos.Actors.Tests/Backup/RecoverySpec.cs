@@ -220,6 +220,24 @@ public sealed class RecoverySpec
         await recovered["a"].BackupAsync(Stream.Null);
     });
 
+    [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
+    public Task A_recovery_keeps_the_protocol_of_a_log_that_is_lost(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        await using var old = await Simulated.StartAsync($"{protocol}\n{SpecJournal.Sqlite}", nodes: 1);
+        await old.CrashAsync("a");
+        foreach (var file in Directory.GetFiles(old.DirectoryOf("a"), "journal.db*"))
+            File.Delete(file);
+        await using var recovered = Simulated.Create(protocol, nodes: 1);
+
+        Assert.Empty((await recovered.RecoverAndReportAsync(old.DirectoryOf("a"), "a", isPartial: true)).Logs);
+
+        await recovered.Start("a").ReadyAsync();
+        await recovered["a"].Register<string>("lamp").WriteAsync("on");
+        Assert.Equal("on", (await recovered["a"].Register<string>("lamp").ReadAsync())?.Value);
+    });
+
     private static string Describe(RegisterItem item) => $"{item.Key} {item.Version} {Convert.ToHexString(item.Value.Span)}";
 
     // The node has received all writes and decisions.
