@@ -119,7 +119,7 @@ internal static class MembersCommand
         {
             await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(led.Leader, TerminalJson.Indented.LeaderDocument) : led.Leader.Id);
             await run.Error.WriteLineAsync(
-                $"Node {id} leads the group 'default'. Other groups, such as paxos-leases, keep their leaders, which 'paxos status' shows.");
+                $"Node {id} leads the group 'default'. Other groups, such as paxos-leases, have their own leaders. See 'paxos status'.");
             return ExitCode.Done;
         }
         return await FailAsync(run, outcome, "it is not known who leads. Look with 'paxos status' before you ask again:");

@@ -67,11 +67,14 @@ internal sealed class LeaderBalancer(NodeId self, LeaderPreference? preference =
             if (more < 2)
                 break;
             var count = Math.Clamp(more / (2 * (view.Heard.Count + 1)), 1, MaxAtOnce);
-            if (Choose(groups.Where(group => !group.IsUnbalanced), node, pong, count) is [_, ..] handed)
+            if (Choose(groups.Where(MayMoveForBalance), node, pong, count) is [_, ..] handed)
                 return last = (handed, node);
         }
         return null;
     }
+
+    // An operator may have chosen the leader of the group default. A node that leads too many groups always leads another one too.
+    private static bool MayMoveForBalance(GroupLead group) => !group.IsUnbalanced && group.Group != GroupId.Default;
 
     private bool IsEqual(NodeId other) =>
         preference is null || (preference.Prefers(self) ? preference.IsStable(other) : !preference.Prefers(other));

@@ -93,7 +93,7 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
         Assert.Equal("""{"id":"a","http":"http://127.0.0.1:8080"}""", await response.Content.ReadAsStringAsync());
         var run = await CommandLineRun.Of("leader", "transfer", "a", "--endpoints", server.Url);
         Assert.Equal((0, "a"), (run.ExitCode, run.Output.Trim()));
-        Assert.Contains("Other groups, such as paxos-leases, keep their leaders", run.Error, StringComparison.Ordinal);
+        Assert.Contains("Other groups, such as paxos-leases, have their own leaders", run.Error, StringComparison.Ordinal);
         Assert.Equal(["transfer a", "transfer a"], members.Asked);
     }
 

@@ -21,6 +21,27 @@ public sealed class LeaderSpreadTests
     }
 
     [Theory]
+    [InlineData(2, 0, "g1")]
+    [InlineData(2, 1, "g0")]
+    [InlineData(12, 0, "g1 g2")]
+    [InlineData(12, 1, "g0 g2")]
+    public void The_group_default_counts_for_the_balance_but_only_other_groups_move(int count, int placeOfDefault, string handed)
+    {
+        var groups = Groups([.. Enumerable.Repeat(A, count)]);
+        groups[placeOfDefault] = groups[placeOfDefault] with { Group = GroupId.Default };
+        Assert.Equal(handed, string.Join(' ', Listening(A).OnRound(All, groups)!.Value.Groups));
+    }
+
+    [Fact]
+    public void The_group_default_stays_even_if_no_other_group_can_move()
+    {
+        var groups = Groups(A, A);
+        groups[0] = groups[0] with { Group = GroupId.Default };
+        groups[1] = groups[1] with { Lag = _ => null };
+        Assert.Null(Listening(A).OnRound(All, groups));
+    }
+
+    [Theory]
     [InlineData(5, 1)]
     [InlineData(12, 2)]
     [InlineData(60, 10)]
