@@ -63,6 +63,7 @@ export function effectOf(action, id, cluster) {
     case 'lead':
       return [
         `Only the group ${cluster.groups[0].name} moves to ${id}. Its calls wait for a moment.`,
+        ...cluster.groups.some(({ leader }) => leader === id) ? [`Leader balancing may then move other groups away from ${id}.`] : [],
         ...otherLeadersOf(id, cluster),
         'The cluster can lose as many voters as before.',
       ];

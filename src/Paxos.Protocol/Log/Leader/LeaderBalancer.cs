@@ -73,7 +73,8 @@ internal sealed class LeaderBalancer(NodeId self, LeaderPreference? preference =
         return null;
     }
 
-    // An operator may have chosen the leader of the group default. A node that leads too many groups always leads another one too.
+    // The group default stays, because an operator may have chosen its leader. Balancing still works, because a node with too many groups
+    // leads at least two.
     private static bool MayMoveForBalance(GroupLead group) => !group.IsUnbalanced && group.Group != GroupId.Default;
 
     private bool IsEqual(NodeId other) =>

@@ -173,6 +173,8 @@ test('A transfer of the leadership names the groups that stay', () => {
   const model = cluster();
   model.groups.push(...[['paxos-leases', 'a'], ['bank', 'b'], ['stock', 'a']].map(([name, leader]) => ({ ...model.groups[0], name, leader })));
   assert.match(effectOf('lead', 'b', model).join(' '), /^Only the group default moves to b\..* Node a still leads paxos-leases and stock\. The/);
+  assert.match(effectOf('lead', 'b', model).join(' '), /may then move other groups away from b\./);
+  assert.doesNotMatch(effectOf('lead', 'c', model).join(' '), /balancing/);
 });
 
 test('A change that the cluster would refuse says why', () => {
