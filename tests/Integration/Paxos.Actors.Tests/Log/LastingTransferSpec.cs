@@ -1,5 +1,4 @@
 using Paxos.TestKit.Clusters;
-using Paxos.TestKit.Runtime;
 
 namespace Paxos.Actors.Tests;
 
