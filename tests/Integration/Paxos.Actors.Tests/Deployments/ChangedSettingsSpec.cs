@@ -12,6 +12,9 @@ public sealed class ChangedSettingsSpec
     // A replay with this value would end the session between two commands, and refuse all later ones.
     private const string ShortSessions = "paxos.log.session-timeout = 10s\n";
 
+    // A change of the leader holds the log's time back, so a pause would be shorter in the log than in the spec.
+    private const string FixedLeaders = "paxos.election.spread-leaders = off\n";
+
     private static readonly Release App = new();
 
     [Theory]
@@ -19,7 +22,7 @@ public sealed class ChangedSettingsSpec
     [Trait("Tier", "ci")]
     public Task A_setting_that_is_changed_node_by_node_takes_effect_and_loses_no_write(string protocol) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(protocol, setup: App.Setup);
+        await using var cluster = await Simulated.StartAsync(FixedLeaders + protocol, setup: App.Setup);
         await WriteWithPauseAsync(cluster);
         await cluster.ShopAt("a").ApplyAsync("pot", "key");
 
@@ -39,7 +42,7 @@ public sealed class ChangedSettingsSpec
     [Fact]
     public Task A_node_renews_its_session_by_the_timeout_in_force() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"{ShortSessions}paxos.election.spread-leaders = off", setup: App.Setup);
+        await using var cluster = await Simulated.StartAsync(FixedLeaders + ShortSessions, setup: App.Setup);
         await cluster.CrashAsync("a");
         await cluster.LeaderAsync(except: "a");
         await cluster.LeaderAsync(except: "a", Shop.Name);
@@ -157,7 +160,7 @@ public sealed class ChangedSettingsSpec
 
     private static async Task<SimulatedCluster> StartWithOldRulesAsync(string settings, Release release, bool comparesReplicas = true)
     {
-        var cluster = Simulated.Create(settings, setup: release.Setup);
+        var cluster = Simulated.Create(FixedLeaders + settings, setup: release.Setup);
         cluster.ComparesReplicas = comparesReplicas;
         await cluster.FormWithRulesAsync(OldRules, release.Setup);
         await WriteWithPauseAsync(cluster);
