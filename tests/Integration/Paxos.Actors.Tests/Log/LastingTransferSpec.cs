@@ -1,3 +1,4 @@
+using Paxos.Actors.Tests.Deployments;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
@@ -31,8 +32,7 @@ public sealed class LastingTransferSpec
     private static List<string?> Leaders(SimulatedCluster cluster) =>
         [.. cluster["a"].Status.Groups.Select(group => group.Leader?.ToString())];
 
-    private static int Handovers(SimulatedCluster cluster, string from) =>
-        cluster.LogOf(from).Count(entry => $"{entry.Message}".Contains("which leads fewer groups", StringComparison.Ordinal));
+    private static int Handovers(SimulatedCluster cluster, string from) => cluster.Lines(from, "which leads fewer groups").Count;
 
     private static bool IsBalanced(SimulatedCluster cluster)
     {
