@@ -44,7 +44,7 @@ public interface IMembers
     Task<ConfigurationStatus> ReplaceAsync(string node, string? address = null, CancellationToken ct = default);
 
     /// <summary>Transfers the leadership of the group default, and completes when this node sees the given voter lead it.</summary>
-    /// <remarks>The other groups have their own leaders. Leader balancing may then move some of those groups away from the voter.</remarks>
+    /// <remarks>If the new leader also leads other groups, leader balancing may move some of them to other nodes.</remarks>
     Task TransferLeadershipAsync(string node, CancellationToken ct = default);
 
     /// <summary>

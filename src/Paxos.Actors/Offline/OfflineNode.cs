@@ -47,7 +47,7 @@ internal sealed class OfflineNode : IDisposable
 
     public KeyLayout RegisterGroups { get; private set; } = 1;
 
-    /// <summary>The protocol of the registers' logs, even if the node has lost those logs. One of <see cref="ProtocolNames"/>.</summary>
+    /// <summary>The registers' protocol, one of <see cref="ProtocolNames"/>. It is known even if their logs are lost.</summary>
     public string ProtocolName { get; private set; } = ProtocolNames.Paxos;
 
     /// <summary>The group in which the members change comes first.</summary>

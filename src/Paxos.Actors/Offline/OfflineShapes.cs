@@ -4,7 +4,7 @@ using Paxos.Actors.Storage;
 
 namespace Paxos.Actors.Offline;
 
-/// <summary>The shapes that a stopped node has recorded, for those state machines whose data a recovery keeps.</summary>
+/// <summary>The recorded shapes in a stopped node's directory, except those that do not match the node's logs.</summary>
 /// <param name="Damage">Why the file cannot be read, or null. A node runs without the file, so this does not stop a recovery.</param>
 internal sealed record OfflineShapes(IReadOnlyDictionary<string, ShapeRecord> Records, string? Damage = null)
 {

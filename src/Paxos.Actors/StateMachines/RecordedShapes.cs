@@ -115,7 +115,7 @@ internal sealed class RecordedShapes : IShapeRecords
             var json = content = ShapeRecord.Encode(records.ToArray());
             try
             {
-                // If the node rejoins its cluster, it has moved the file away with its old data, after the constructor read it.
+                // The file may be gone since the start, because a node that rejoins its cluster moves its old data away.
                 if (!json.AsSpan().SequenceEqual(written) || !File.Exists(path))
                     ShapesFile.Write(directory, json);
                 (written, hasFailed) = (json, false);

@@ -73,8 +73,8 @@ internal sealed class LeaderBalancer(NodeId self, LeaderPreference? preference =
         return null;
     }
 
-    // The group default stays, because an operator may have chosen its leader. Balancing still works, because a node with too many groups
-    // leads at least two.
+    // Balancing never moves the group "default", because an operator may have chosen its leader. A node with too many groups leads at
+    // least two, so it has another group to hand over.
     private static bool MayMoveForBalance(GroupLead group) => !group.IsUnbalanced && group.Group != GroupId.Default;
 
     private bool IsEqual(NodeId other) =>

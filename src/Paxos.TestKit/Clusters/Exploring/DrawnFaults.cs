@@ -190,8 +190,8 @@ internal sealed class DrawnFaults : IFaultSource
         return Outlasting(chosen) + random.Between(TimeSpan.Zero, chosen / 5);
     }
 
-    // If a session has a longer timeout than the lock, a fault that expires the lock does not expire the session. So one fault of an
-    // exploration may last that long. More of them would leave no time for the other faults.
+    // A session may have a longer timeout than its holder's lock. To expire the session too, one fault per exploration may outlast that
+    // timeout. More such faults would leave no time for the others.
     private TimeSpan? DrawLongerSession(string holder, TimeSpan lockTimeout)
     {
         var session = facts.Sessions.Find(held =>

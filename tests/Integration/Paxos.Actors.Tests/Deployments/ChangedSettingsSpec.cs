@@ -12,7 +12,7 @@ public sealed class ChangedSettingsSpec
     // A replay with this value would end the session between two commands, and refuse all later ones.
     private const string ShortSessions = "paxos.log.session-timeout = 10s\n";
 
-    // A change of the leader holds the log's time back, so a pause would be shorter in the log than in the spec.
+    // The log's clock loses time when the leader changes. Sessions and keys would then not expire during the pauses of these specs.
     private const string FixedLeaders = "paxos.election.spread-leaders = off\n";
 
     private static readonly Release App = new();
