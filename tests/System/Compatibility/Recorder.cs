@@ -1,5 +1,5 @@
 // record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper,
-// TRANSACTIONS if it has log rules 6, and RULES9, RULES11, RULES12 and RULES13 if it has those rules. KEPT_STATES is defined if it
+// TRANSACTIONS if it has log rules 6, and RULES9 and RULES11 to RULES14 if it has those rules. KEPT_STATES is defined if it
 // keeps a differing state aside, and has the file peer-stores.
 using Paxos.Node.Tests.Compatibility;
 using Paxos.Node.Tests.Processes;
@@ -56,6 +56,12 @@ switch (args)
         break;
 #endif
 
+#if RULES14
+    case ["rules-14", var folder]:
+        await SampleRules14.RecordAsync(folder);
+        break;
+#endif
+
     case [SampleApp.InSnapshot, var data, var settings]:
         {
             const string Often = "paxos.log { snapshot-every-slots = 10, snapshot-soonest-slots = 1, retain-slots = 1, retain-bytes = 1 }";
@@ -80,7 +86,11 @@ switch (args)
             File.WriteAllLines($"{fixture}.txt", await app.ReadAsync(SampleApp.InSnapshot, SampleApp.InJournal));
 #if SERVICES
         // A backup does not depend on the journal plugin.
+#if RULES14
+        if (fixture.EndsWith("paxos.segment-journal", StringComparison.Ordinal))
+#else
         if (fixture.EndsWith(".sqlite-journal", StringComparison.Ordinal))
+#endif
         {
             using var backup = File.Create($"{fixture}.backup");
             await app.Paxos.BackupAsync(backup);

@@ -96,6 +96,10 @@ if has_rule 'LastingKeys\|Oldest = 1[3-9]'; then
   shared+=(SampleTills SampleRules13) journals=(sqlite-journal segment-journal) clusters=(rules-13) symbols+=';RULES13'
   [ -f "$release/src/Paxos.Actors/StateMachines/NoUndoAttribute.cs" ] || sources+=";$PWD/src/Paxos.Actors/StateMachines/NoUndoAttribute.cs"
 fi
+if has_rule 'Newest = 1[4-9]'; then
+  # SQLite's files have the formats of the release before, and are ten times as large.
+  shared+=(SampleRules14) journals=(segment-journal) clusters=(rules-14) symbols+=';RULES14'
+fi
 build_recorder Paxos.Node
 
 recorded=$scratch/recorded

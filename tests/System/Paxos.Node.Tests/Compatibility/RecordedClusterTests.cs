@@ -25,7 +25,7 @@ public sealed class RecordedClusterTests : IDisposable
     [
         "aca5d01/replacing.paxos.sqlite-journal", "16777b7/steady.paxos.sqlite-journal", "aab5db6/replacing.raft.segment-journal",
         "1b2f68b/sealed.paxos.sqlite-journal", "982eab7/importing.paxos.segment-journal", "2ca5c5a/switched.raft.segment-journal",
-        "ce9dee5/replacing.raft.segment-journal",
+        "ce9dee5/replacing.raft.segment-journal", "9413e76/steady.paxos.sqlite-journal",
     ];
 
     private static readonly Lazy<Task<PostgresServer>> PostgresStarted = new(PostgresServer.StartedAsync);
