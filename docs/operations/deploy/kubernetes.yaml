@@ -42,7 +42,7 @@ spec:
       containers:
         - name: paxos
           # Build it with the Dockerfile in this folder, and write its name in your registry here.
-          image: paxos:0.6.0
+          image: paxos:0.7.0
           args:
             - --auto-join
             - --heal

@@ -31,6 +31,7 @@ for (var number = 1L; !stop.IsCompleted; number++)
     var once = new RegisterOptions { Condition = Condition.Absent, IdempotencyKey = name };
     Check(await AnswerAsync(() => paxos.Register<string>(name).PutAsync(value, once)) is not null, $"{name} was written twice");
     await RetryAndUpdateAsync(number % 2 == 0 ? number : number / 2, number);
+    await CountOnceAsync(number);
     Check(await AnswerAsync(() => paxos.DecideAsync(name, value)) == value, $"{name} has another decision");
     await AnswerAsync(() => last.PutAsync(number, new() { FencingToken = held.Token, IdempotencyKey = $"last/{number}" }));
     do
@@ -52,6 +53,34 @@ async Task RetryAndUpdateAsync(long order, long count)
     var updated = await AnswerAsync(() => paxos.Register<Order>(key).UpdateAsync(old => old! with { Count = count }));
     Check(await AnswerAsync(() => paxos.Register<Order>(key).ReadAsync()) == updated, $"the update of {key} is lost");
 }
+
+// The second call with each idempotency key must change nothing.
+async Task CountOnceAsync(long count)
+{
+    var (transacted, updated) = (paxos.Register<long>("client-transacted"), paxos.Register<long>("client-updated"));
+    for (var call = 0; call < 2; call++)
+    {
+        await OnceAsync(() => paxos.Registers.TransactAsync(
+            async tx => tx.Set(transacted.Key, await tx.GetAsync<long>(transacted.Key) + 1, ttl: count == 1 ? timeout : null),
+            new() { IdempotencyKey = $"transaction/{count}" }));
+        await OnceAsync(() => updated.UpdateAsync(old => old + 1, new() { IdempotencyKey = $"update/{count}" }));
+    }
+    foreach (var counter in (IRegister<long>[])[transacted, updated])
+        Check((await AnswerAsync(() => counter.ReadAsync()))!.Value == count, $"{counter.Key} has not counted {count} once");
+}
+
+static Task OnceAsync(Func<Task> call) => AnswerAsync(async () =>
+{
+    try
+    {
+        await call();
+        return true;
+    }
+    catch (AlreadyAppliedException)
+    {
+        return false;
+    }
+});
 
 static void Check(bool holds, string otherwise)
 {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the program and the libraries of an earlier commit, once, and prints the folder with its sources and build output.
+# Builds the programs and the libraries of an earlier commit, once, and prints the folder with its sources and build output.
 # usage: tests/System/Compatibility/build.sh [COMMIT]    (by default the release, which the file "release" names)
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
@@ -22,7 +22,9 @@ if [ ! -e "$folder/built" ]; then
   {
     echo '<Solution>'
     for project in "$folder"/src/*/*.csproj; do
-      grep -q '<IsPackable>false' "$project" || echo "  <Project Path=\"${project#"$folder"/}\" />"
+      if [[ $project = */Paxos.Ctl.csproj ]] || ! grep -q '<IsPackable>false' "$project"; then
+        echo "  <Project Path=\"${project#"$folder"/}\" />"
+      fi
     done
     echo '</Solution>'
   } >"$folder/packages.slnx"

@@ -4,14 +4,13 @@ namespace Paxos.Node.Tests.Processes;
 internal static class LastRelease
 {
     /// <summary>The newest log rules of the release.</summary>
-    public const int LogRules = 13;
+    public const int LogRules = 14;
 
     /// <summary>Returns the path of paxos.dll.</summary>
-    public static async Task<string> ProgramAsync()
-    {
-        var builds = Path.Combine(await RunAsync("build.sh"), "src", "Paxos.Node", "bin", "Debug");
-        return Path.Combine(Directory.GetDirectories(builds).Single(), "paxos.dll");
-    }
+    public static Task<string> ProgramAsync() => BuiltAsync("Paxos.Node", "paxos.dll");
+
+    /// <summary>Returns the path of paxosctl.dll, which has the code of the native program.</summary>
+    public static Task<string> CtlAsync() => BuiltAsync("Paxos.Ctl", "paxosctl.dll");
 
     /// <summary>Returns the path of tests/System/Compatibility/Client.cs, built against the release.</summary>
     public static Task<string> ClientAsync() => RunAsync("client.sh");
@@ -21,6 +20,12 @@ internal static class LastRelease
 
     /// <summary>Returns the path of the same app, built against this version.</summary>
     public static Task<string> UpgradedMemberAsync() => RunAsync("client.sh", "Member", AppContext.BaseDirectory);
+
+    private static async Task<string> BuiltAsync(string project, string file)
+    {
+        var builds = Path.Combine(await RunAsync("build.sh"), "src", project, "bin", "Debug");
+        return Path.Combine(Directory.GetDirectories(builds).Single(), file);
+    }
 
     private static async Task<string> RunAsync(string script, params string[] arguments)
     {

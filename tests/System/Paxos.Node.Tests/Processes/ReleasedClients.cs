@@ -3,8 +3,8 @@ using System.Net;
 
 namespace Paxos.Node.Tests.Processes;
 
-/// <summary>An app and the CLI of the last release. They write registers and decisions, whose values are the ends of their names.</summary>
-internal sealed class ReleasedClients(ProcessCluster cluster, string cli, string client) : IAsyncDisposable
+/// <summary>An app and both CLIs of the last release. They write registers and decisions, whose values end their names.</summary>
+internal sealed class ReleasedClients(ProcessCluster cluster, string cli, string ctl, string client) : IAsyncDisposable
 {
     private readonly RunningProgram app = new(["dotnet", "exec", client, .. cluster.Ids.Select(cluster.Remoting)])
     {
@@ -15,14 +15,15 @@ internal sealed class ReleasedClients(ProcessCluster cluster, string cli, string
 
     private int Acknowledged => app.Output.Split('\n').Count(line => line.StartsWith("acknowledged ", StringComparison.Ordinal));
 
-    /// <summary>Waits until the app has made further calls, and lets the CLI write through this node.</summary>
+    /// <summary>Waits until the app has made further calls, and lets the CLIs write through this node.</summary>
     public async Task UseAsync(string id)
     {
         var goal = Acknowledged + 2;
         await Eventually.HoldsAsync(() => Task.FromResult(Acknowledged >= goal), () => $"The app is not served:\n{app.Printed}");
         var value = (++commands).ToString(CultureInfo.InvariantCulture);
-        await RunAsync(id, "set", $"cli/{value}", value);
-        Assert.Equal(value, await RunAsync(id, "decide", $"cli/{value}", value));
+        await RunAsync(ctl, id, "set", $"cli/{value}", value);
+        Assert.Equal(value, await RunAsync(cli, id, "decide", $"cli/{value}", value));
+        Assert.Equal(value, await RunAsync(ctl, id, "lock", "cli", "--", "echo", value));
     }
 
     /// <summary>Ends the app, and checks that each node has all that was acknowledged.</summary>
@@ -44,27 +45,30 @@ internal sealed class ReleasedClients(ProcessCluster cluster, string cli, string
             }));
         }
 
-        Assert.Equal("1", await RunAsync("a", "get", "cli/1"));
-        Assert.Contains("cli/1", await RunAsync("b", "list", "decisions", "--prefix", "cli/"));
-        Assert.Contains(cluster.Remoting("c"), await RunAsync("c", "members"));
-        Assert.Contains("default", await RunAsync("a", "status", "--json"));
+        foreach (var program in (string[])[cli, ctl])
+        {
+            Assert.Equal("1", await RunAsync(program, "a", "get", "cli/1"));
+            Assert.Contains("cli/1", await RunAsync(program, "b", "list", "decisions", "--prefix", "cli/"));
+            Assert.Contains(cluster.Remoting("c"), await RunAsync(program, "c", "members"));
+            Assert.Contains("default", await RunAsync(program, "a", "status", "--json"));
+        }
     }
 
     public ValueTask DisposeAsync() => app.DisposeAsync();
 
     // Each of the commands is safe to repeat. A node may give up on a busy machine.
-    private async Task<string> RunAsync(string id, params string[] command)
+    private async Task<string> RunAsync(string program, string id, params string[] command)
     {
         var (output, printed) = ("", "");
         await Eventually.HoldsAsync(
             async () =>
             {
-                await using var run = new NodeProcess(cli, [.. command, "--endpoints", cluster.Endpoint(id)]);
+                await using var run = new NodeProcess(program, [command[0], "--endpoints", cluster.Endpoint(id), .. command[1..]]);
                 var exitCode = await run.ExitAsync();
                 (output, printed) = (run.Output, run.Printed);
                 return exitCode == 0;
             },
-            () => $"paxos {string.Join(' ', command)} of the release fails:\n{printed}");
+            () => $"{Path.GetFileName(program)} {string.Join(' ', command)} of the release fails:\n{printed}");
         return output;
     }
 }

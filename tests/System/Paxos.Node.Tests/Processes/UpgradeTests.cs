@@ -30,7 +30,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         var file = cluster.DataOf("upgrade.conf");
         await cluster.InitializeAsync();
         await using var counters = new Counters(cluster, "upgraded");
-        await using var clients = new ReleasedClients(cluster, earlier, client);
+        await using var clients = new ReleasedClients(cluster, earlier, await LastRelease.CtlAsync(), client);
         await counters.MoreAnswersAsync(50);
         await clients.UseAsync("a");
 
