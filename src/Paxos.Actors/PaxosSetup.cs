@@ -72,7 +72,7 @@ public sealed class PaxosSetup : Setup
 
     internal PaxosSetup WithRulesCap(ulong rules) => new(this) { RulesCap = rules, OldestRules = rules };
 
-    /// <summary>Lets a spec imitate release 0.5.0, which also leads under older rules.</summary>
+    /// <summary>Lets a spec imitate the previous release, which also leads under older rules.</summary>
     internal PaxosSetup WithOldestRules(ulong rules) => new(this) { OldestRules = rules };
 
     /// <inheritdoc cref="Settings.SettingCheck.Run"/>

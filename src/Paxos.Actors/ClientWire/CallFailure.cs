@@ -31,7 +31,6 @@ internal static class CallFailure
         ExceptionType = (failure as CommandFailedException)?.ExceptionType ?? "",
         RevokedThrough = (failure as RevokedException)?.Through ?? 0,
         RefusesNumber = failure is NumberRefusedException,
-        IsBehind = failure is NumberRefusedException,
         Failure = failure switch
         {
             NumberRefusedException => NotApplied + (uint)NotAppliedReason.NoQuorum,

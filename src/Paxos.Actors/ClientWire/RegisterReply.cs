@@ -6,7 +6,7 @@ namespace Paxos.Actors.ClientWire;
 
 /// <summary>
 /// Converts the answer to a query of registers to and from a reply. Times to live and sessions travel beside the canonical answer, because
-/// a client of release 0.5.0 refuses an answer with more bytes.
+/// a client refuses a canonical answer with more bytes.
 /// </summary>
 internal static class RegisterReply
 {

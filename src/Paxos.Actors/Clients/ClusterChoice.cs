@@ -58,7 +58,8 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
         if ((pong.Content.Standing?.Rules ?? 0) < LogRules.Oldest)
         {
             return $"The node at {pong.Address} runs an older release that has not reached log rules {LogRules.Oldest}, so it is ignored. "
-                + "Upgrade the members before their clients, and remove paxos.log.newest-rules if it holds them back.";
+                + $"Upgrade the members to {LogRules.OldestRelease} or later before their clients, and remove paxos.log.newest-rules if it "
+                + "holds them back.";
         }
         if (pong.Name != settings.Cluster)
         {

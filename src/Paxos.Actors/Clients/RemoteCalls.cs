@@ -17,8 +17,6 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) };
-        if (command.NeededRules > 0)
-            return RefuseAtOlderMemberAsync(client.ApplyAsync(call, idempotencyKey, options, ct), command.NeededRules);
         // These commands are safe to retry at another member.
         return command.IsUrgent
             ? client.SendAsync(call, isLimited: false, command.IsRenewal, ct)
@@ -44,19 +42,6 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
             .RunAsync(keyOrPrefix, isPrefix, after, mode, ct);
 
     public WatchSource? SourceOf(string keyOrPrefix, bool isPrefix) => client.SourceOf(keyOrPrefix, isPrefix);
-
-    // A member of an older release decodes a command before it proposes it.
-    private static async Task<Value> RefuseAtOlderMemberAsync(Task<Value> applying, ulong neededRules)
-    {
-        try
-        {
-            return await applying.ConfigureAwait(false);
-        }
-        catch (ArgumentException e) when (e.Message == RegisterCommandFormat.NoSuchCommand)
-        {
-            throw VersionGate.RefusalOfRules(neededRules);
-        }
-    }
 
     private static NotSupportedException OnlyOnMember() => new("Only a member can list sessions.");
 

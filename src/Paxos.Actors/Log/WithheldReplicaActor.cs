@@ -64,8 +64,7 @@ internal sealed class WithheldReplicaActor(LogContext log) : UntypedActor, IWith
         if (!hasProgressed)
         {
             download.End();
-            // A node with older rules may run a release that cannot read the message.
-            foreach (var (node, _) in view.Heard.Where(peer => peer.Value.Rules >= LogRules.StatesAreOffered))
+            foreach (var (node, _) in view.Heard)
                 log.Group.Send(node, "", new StateWanted(recorded));
         }
         hasProgressed = false;

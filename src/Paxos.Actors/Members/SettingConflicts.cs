@@ -1,6 +1,7 @@
 using Paxos.Actors.Settings;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Members;
 
@@ -15,8 +16,8 @@ internal sealed class SettingConflicts(PaxosSettings settings, IReadOnlyDictiona
     // A leader writes these rules without asking. A heartbeat does not say whether the release or the setting keeps its sender below them.
     private string? LackOfRules(NodeId node, ulong theirs) => theirs >= oldestRules ? null
         : $"Node {node} supports only log rules {theirs}, and this node needs {oldestRules}, so it ignores that node. Start that node "
-        + "with 0.5.0 and without paxos.log.newest-rules. If the cluster needs the vote of this node meanwhile, first return this node to "
-        + "0.5.0. Or stop all nodes once, and start them with this release.";
+        + $"with {LogRules.OldestRelease} and without paxos.log.newest-rules. If the cluster needs the vote of this node meanwhile, first "
+        + $"return this node to {LogRules.OldestRelease}. Or stop all nodes once, and start them with this release.";
 
     // Nodes with different numbers of groups would look for a key in different groups.
     private string? DifferenceInGroups(NodeId node, Heartbeat heartbeat) => heartbeat.RegisterGroups == settings.KeyLayout ? null

@@ -20,13 +20,9 @@ internal sealed class MachineReception(IReadOnlyDictionary<string, HostedMachine
         var content = new Value(call.MachineCommand.Content.Memory);
         if (applying.Refuse(content) is { } refusal)
             throw new ArgumentException(refusal);
-        var isForLeases = call.MachineCommand.Machine == LeaseGroup.Name;
-        if (isForLeases)
+        if (call.MachineCommand.Machine == LeaseGroup.Name)
             content = LeaseAccess.DemandWrite(user, content);
-        var command = gathered.NewCommand(call, applying.Group, content, box, user);
-        if (isForLeases && LeaseCommand.IsEnd(content))
-            command = command with { NeededRules = LogRules.EndedClaims };
-        gathered.Add(applying.Group, command);
+        gathered.Add(applying.Group, gathered.NewCommand(call, applying.Group, content, box, user));
     }
 
     public void BeginSessionCommand(Proto.Call call, ReplyBox box, User? user)

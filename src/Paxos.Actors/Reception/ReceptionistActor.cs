@@ -207,7 +207,7 @@ internal sealed class ReceptionistActor(
         var box = BoxOf(Sender, calls);
         box.Open += calls.Items.Count;
         box.Taken = calls.Number;
-        if (calls.Lineage is null || calls.Cluster is "")
+        if (calls.MaxReplyBytes == 0)
             refusal ??= RefuseOldClient();
         // This process may have taken over the address of the caller's member.
         else if (IsServing && IsForOtherCluster(calls))
@@ -247,7 +247,7 @@ internal sealed class ReceptionistActor(
     private ArgumentException RefuseOldClient()
     {
         const string text = "An app uses a release of Paxos that is too old for this cluster, so its calls are refused. "
-            + "Upgrade its packages to 0.5.0 or later.";
+            + $"Upgrade its packages to {LogRules.OldestRelease} or later.";
         node.Board.Reported.Notices.Raise(NoticeTopic.DroppedMessages, Notice.OfMessage(text), Context.GetLogger());
         return new ArgumentException(text);
     }

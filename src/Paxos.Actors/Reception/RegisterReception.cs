@@ -84,10 +84,6 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
         return RegisterReply.ToProto(answer with { Next = answer.Next ?? page.Next });
     }
 
-    private static Func<IStateMachine, Proto.Reply> Answering(LogGroup group, RegisterQuery query) => machine =>
-    {
-        var reply = RegisterReply.ToProto(((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs));
-        reply.CanKeepLifetimes = true;
-        return reply;
-    };
+    private static Func<IStateMachine, Proto.Reply> Answering(LogGroup group, RegisterQuery query) =>
+        machine => RegisterReply.ToProto(((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs));
 }

@@ -15,7 +15,7 @@ internal static class Attempts
     public static async Task<RegisterTransactionResult> SendAsync(
         IRegisterStore store, RegisterCheck[] checks, RegisterStep[] steps, string? idempotencyKey, CancellationToken ct)
     {
-        // A plain transaction works under all log rules.
+        // A plain transaction is shorter, and needs no random number.
         var isPlain = idempotencyKey is null && !Array.Exists(steps, step => step.Command is RegisterCommand.Put { KeepsLifetime: true });
         var number = isPlain ? default(UInt128?) : BitConverter.ToUInt128(IHasContext.PlatformOf(store).UniqueBytes(NumberBytes));
         var transaction = new RegisterTransaction { If = checks, Then = steps, Attempt = number };

@@ -136,8 +136,8 @@ public sealed class PaxosSettings
         return rules >= LogRules.Oldest ? rules : throw read.Wrong(
             setting,
             $"is {rules}, but this release runs only log rules {LogRules.Oldest} or newer. Remove the setting on all nodes, or "
-            + $"set {LogRules.Oldest} to keep a way back to 0.5.0. Older releases can then no longer open the data, so take a backup "
-            + "first");
+            + $"set {LogRules.Oldest} to keep a way back to {LogRules.OldestRelease}. Older releases can then no longer open the data, "
+            + "so take a backup first");
     }
 
     // Each caller gets a Config of its own, because Akka refuses a Config as its own fallback.

@@ -173,8 +173,8 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
     public string? WhyRulesAreOld(LogBoard log) =>
         log is { Rules: > 0 and var rules, State: var state } && rules < OldestRules && state.Leader != default && state.Leader != Self
             ? $"Group {state.Group} has log rules {rules}, and this node sends no command before rules {OldestRules}. If this lasts, start "
-                + "each member with 0.5.0 and without paxos.log.newest-rules, or remove it. Or stop all nodes once, and start them with "
-                + "this release."
+                + $"each member with {LogRules.OldestRelease} and without paxos.log.newest-rules, or remove it. Or stop all nodes once, "
+                + "and start them with this release."
             : null;
 
     /// <summary>Why this node cannot do its part in the decisions, or null.</summary>

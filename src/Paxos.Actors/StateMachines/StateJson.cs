@@ -8,7 +8,7 @@ namespace Paxos.Actors.StateMachines;
 
 /// <summary>Writes and reads the state of a machine as JSON, and checks both directions.</summary>
 /// <remarks>
-/// A state is plain JSON if that can hold it, so that earlier releases can read it. Any other state begins with a tilde, uses the
+/// A state is plain JSON if that can hold it, as in the snapshots of all releases. Any other state begins with a tilde, uses the
 /// <see cref="LosslessScalars"/> and the <see cref="DefaultArrays"/>, and may be deeper.
 /// </remarks>
 internal sealed class StateJson<T>
@@ -33,16 +33,15 @@ internal sealed class StateJson<T>
 
     public static StateJson<T> Of(JsonCodec<T> codec) => Known.GetValue(codec.Options, static options => new(options));
 
-    /// <param name="mayExtend">False: a state that plain JSON cannot hold is refused.</param>
     /// <param name="onChange">Gets the member and the remedy if the state would not be read back exactly. It must throw.</param>
     /// <exception cref="ArgumentException">The state would not be read back whole.</exception>
-    public ReadOnlyMemory<byte> Encode(T state, bool mayExtend, Action<string> onChange)
+    public ReadOnlyMemory<byte> Encode(T state, Action<string> onChange)
     {
         try
         {
             return Plain.Encode(state, onChange);
         }
-        catch (ArgumentException) when (mayExtend)
+        catch (ArgumentException)
         {
             return (byte[])[ExtendedMark, .. Extended.Encode(state, onChange).Span];
         }

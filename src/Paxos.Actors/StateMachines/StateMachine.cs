@@ -25,7 +25,7 @@ public abstract class StateMachine<TCommand, TResult>
     internal long LimitBytes { get; set; }
 
     /// <inheritdoc cref="IStateMachine.SnapshotRules"/>
-    internal SnapshotRules SnapshotRules { get; set; } = new(NeedsParameters: true, IsLossless: true);
+    internal SnapshotRules SnapshotRules { get; set; } = new(NeedsParameters: true);
 
     /// <summary>True for a machine of this library, whose results change only with the log rules.</summary>
     internal virtual bool IsBuiltIn => false;

@@ -31,7 +31,7 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
         this.codec = Codecs.OfMachine(codec) ?? Codecs.ForState<TState>();
         if (this.codec is JsonCodec<TState> { TypeChange: { } change })
             throw Changed(change);
-        _ = Encode(initial, isLossless: true);
+        _ = Encode(initial);
         State = stateBefore = initial;
         fields = MachineFields.Of(GetType());
         fieldsBefore = new object?[fields.Count];
@@ -66,11 +66,11 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
     /// <summary>Encodes <see cref="State"/>. If JSON would change it, the snapshot fails, and the log keeps its entries.</summary>
     public override Action<Stream> Freeze()
     {
-        var (frozen, isLossless) = (State, SnapshotRules.IsLossless);
+        var frozen = State;
         if (IsImmutable)
-            return snapshot => snapshot.Write(Encode(frozen, isLossless).Span);
+            return snapshot => snapshot.Write(Encode(frozen).Span);
         // A codec may return memory that belongs to the state.
-        var bytes = Encode(frozen, isLossless).ToArray();
+        var bytes = Encode(frozen).ToArray();
         return snapshot => snapshot.Write(bytes);
     }
 
@@ -88,12 +88,8 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
             : codec.Decode(bytes);
     }
 
-    private ReadOnlyMemory<byte> Encode(TState state, bool isLossless) => codec switch
-    {
-        JsonCodec<TState> json => StateJson<TState>.Of(json).Encode(state, isLossless, change => throw Changed(change)),
-        Codecs.AnyText when !isLossless => Codecs.For<TState>().Encode(state),
-        _ => codec.Encode(state),
-    };
+    private ReadOnlyMemory<byte> Encode(TState state) =>
+        codec is JsonCodec<TState> json ? StateJson<TState>.Of(json).Encode(state, change => throw Changed(change)) : codec.Encode(state);
 
     private ArgumentException Changed(string change) => new($"A snapshot would change the state of {GetType().Name}. {change}");
 }

@@ -64,11 +64,11 @@ internal static class FormationFormat
         new Hello(
             proto.Genesis is { } genesis ? FromProto(genesis) : null,
             proto.IsOpen,
-            Math.Max(proto.Journal, proto.HiddenJournal),
+            proto.Journal,
             proto.Heard is { } heard ? FromProto(heard) : null,
             proto.Current.IsEmpty ? null : Configuration.Decode(new Value(proto.Current.Memory)),
             proto.Process,
-            Math.Max(proto.Began, proto.HiddenBegan))
+            proto.Began)
         {
             Rules = proto.Rules,
             IsApplicant = proto.IsApplicant,
@@ -139,8 +139,7 @@ internal static class FormationFormat
             .WithJoining(proto.Joining.Select(node => new NodeId(node)))
             .WithAddresses(FromProto(proto.Addresses));
 
-    private static Heard FromProto(Proto.Heard proto) =>
-        new(proto.Incarnation.ToIncarnation(), Math.Max(proto.Journal, proto.HiddenJournal), proto.Process);
+    private static Heard FromProto(Proto.Heard proto) => new(proto.Incarnation.ToIncarnation(), proto.Journal, proto.Process);
 
     private static ByteString ToProto(HealingState healing)
     {

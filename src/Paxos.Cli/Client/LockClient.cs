@@ -1,4 +1,5 @@
 using System.Net;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Cli.Client;
 
@@ -43,9 +44,9 @@ internal sealed class LockClient(NodeClient node, string name, TimeSpan timeout)
         return await NodeClient.ProblemAsync(response, ct) switch
         {
             null => null,
-            // During an upgrade, another node may have the routes.
+            // Another endpoint may have the routes.
             { Type: Problem.NoPath } => new Answer.Unreachable(
-                "it serves no locks over HTTP. A node needs release 0.6.0 or later, and an app also needs MapPaxosData"),
+                $"it serves no locks over HTTP. A node needs release {LogRules.OldestRelease} or later, and an app needs MapPaxosData"),
             { Type: Problem.LeasesOff } => new Answer.Invalid(
                 "this cluster has no locks. Remove the setting paxos.leases = off on all nodes."),
             { Status: 507 } full => new Answer.Invalid(full.Detail, ExitCode.Refused),

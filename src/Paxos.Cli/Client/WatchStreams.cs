@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Paxos.Actors.Registers;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Cli.Client;
 
@@ -104,7 +105,10 @@ internal sealed class WatchStreams(NodeClient node, string keyOrPrefix, bool isP
     {
         if (JsonSerializer.Deserialize(item.Data, DataJson.Http.RegisterDocument) is not { Revision: { } revision } register
             || !WatchPosition.TryParse(register.Position, out var position))
-            return new Answer.Unreachable("it is not a paxos node, or runs a release before 0.5.0. Upgrade the nodes before the CLI");
+        {
+            return new Answer.Unreachable(
+                $"it is not a paxos node, or runs a release before {LogRules.OldestRelease}. Upgrade the nodes before the CLI");
+        }
         cursor = new WatchCursor(position, keyOrPrefix, isPrefix);
         (HasBegun, hasServed) = (true, true);
         await tell(new WatchReport(item.Event, register.More ? revision - 1 : revision, register.Key, register.Version, register.Value)

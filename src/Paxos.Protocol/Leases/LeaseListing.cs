@@ -8,7 +8,7 @@ internal sealed record LeaseListing(IReadOnlyList<ListedLease> Items, bool HasMo
 {
     public const int MaxWaiters = 100;
 
-    // Begins each page. A client of release 0.5.0 checks it.
+    // Begins each page. Clients skip it, so it must stay.
     private const ulong Mark = ulong.MaxValue;
 
     /// <summary>The prefix stands in the place of the name, so <see cref="LeaseMachine.NameIn"/> returns it for the permission check.</summary>

@@ -12,17 +12,11 @@ namespace Paxos.Protocol.Log;
 internal static class LogRules
 {
     /// <summary>The lowest number that a node runs. A leader brings it into force before any command, so no caller asks for it.</summary>
-    public const ulong Oldest = 13;
+    public const ulong Oldest = 14;
 
-    /// <summary>A node that supports this number can read <see cref="StateWanted"/>.</summary>
-    public const ulong StatesAreOffered = 14;
-
-    /// <summary>A member proposes an attempt of a transaction (<see cref="AttemptKind"/>) only under this number or a higher one.</summary>
-    public const ulong Attempts = 14;
-
-    /// <summary>A member proposes the end of a claim only under this number or a higher one.</summary>
-    public const ulong EndedClaims = 14;
+    /// <summary>The first release with the rules <see cref="Oldest"/>. Older nodes and clients are refused.</summary>
+    public const string OldestRelease = "0.6.0";
 
     /// <summary>The highest number that this release supports.</summary>
-    public const ulong Newest = 14;
+    public const ulong Newest = 15;
 }

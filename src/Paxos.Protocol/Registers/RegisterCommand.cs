@@ -91,7 +91,8 @@ internal closed record RegisterCommand(string Key, ulong? Condition)
     public bool IsAttempt => this is Transaction { Attempt: not null };
 
     /// <summary>The <see cref="LogRules"/> that must be in force before a member proposes this command. 0: any.</summary>
-    public ulong NeededRules => IsAttempt ? LogRules.Attempts : 0;
+    /// <remarks>A command that the rules <see cref="LogRules.Oldest"/> lack must override it.</remarks>
+    public virtual ulong NeededRules => 0;
 
     /// <summary>
     /// Such a command drops its idempotency key, because its result would push the keys of writes out of the log's memory. An attempt keeps

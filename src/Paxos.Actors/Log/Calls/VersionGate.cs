@@ -27,16 +27,6 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
 
     private VersionObstacles Obstacles => new(log, node.Self.Id, node.Board.Hearing);
 
-    /// <summary>Returns the refusal of a command that needs log rules which are not in force.</summary>
-    public static NotAppliedException RefusalOfRules(ulong needed, bool isForLeases = false) => new(
-        NotAppliedReason.Forming,
-        (isForLeases
-            ? $"Ending a lock or a leadership needs log rules {needed}. "
-            : $"An update or a transaction needs log rules {needed} if it has an idempotency key. A transaction also needs them to keep a "
-                + "key's deadline or session. ")
-        + "They are not in force on this member yet. They begin when all members are up and run release 0.6.0 or later, unless "
-        + "paxos.log.newest-rules holds them back. Nothing was proposed.");
-
     public bool LacksRules(object call) => RulesOf(call) > log.Board.Rules;
 
     /// <summary>Returns true if the call may go on at once. Otherwise it waits, or has failed.</summary>
@@ -100,10 +90,12 @@ internal sealed class VersionGate(NodeContext node, LogGroup log)
 
     private static ulong RulesOf(object call) => (call as LogCommand)?.NeededRules ?? 0;
 
-    private NotAppliedException Refusal(object call, int version, string? addition) =>
-        RulesOf(call) is > 0 and var rules
-            ? RefusalOfRules(rules, isForLeases: log.Group.ToString() == ServiceGroups.Leases)
-            : Refusal(version, addition);
+    private NotAppliedException Refusal(object call, int version, string? addition) => RulesOf(call) == 0
+        ? Refusal(version, addition)
+        : new(
+            NotAppliedReason.Forming,
+            $"The call needs log rules {RulesOf(call)}, which are not in force on this member yet. They begin when all members are up and "
+            + "run this release, unless paxos.log.newest-rules holds them back. Nothing was proposed.");
 
     private NotAppliedException Refusal(int version, string? addition) => addition is null ? Refusal(version) : new(
         NotAppliedReason.Forming,

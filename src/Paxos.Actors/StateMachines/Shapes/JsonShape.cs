@@ -8,10 +8,10 @@ namespace Paxos.Actors.StateMachines;
 /// </summary>
 internal sealed record JsonShape
 {
-    /// <summary>True if at most <see cref="Scalar"/> or <see cref="Cases"/> describe the content. Release 0.5.0 reads neither.</summary>
+    /// <summary>True if at most <see cref="Scalar"/> or <see cref="Cases"/> describe the content.</summary>
     public bool IsOpaque { get; set; }
 
-    /// <summary>The name of the type of a number, a text or a boolean. A record of 0.5.0 lacks it.</summary>
+    /// <summary>The name of the type of a number, a text or a boolean. A record from log rules 13 lacks it.</summary>
     public string? Scalar { get; set; }
 
     /// <inheritdoc cref="Registers.TypeModel.Token"/>

@@ -8,7 +8,7 @@ namespace Paxos.Actors.StateMachines;
 /// <remarks>
 /// Invariant: an addition enters the log only after each member has it in its file, and so refuses a release without it. An offer is not
 /// enough, because its node may be rolled back a moment later. Nothing is recorded until a command needs it, so that a rollback works.
-/// <para>Each member announces a hash of its command types. A node of 0.5.0 sends no hash.</para>
+/// <para>Each member announces a hash of its command types.</para>
 /// </remarks>
 internal sealed class ShapeAgreement(string machine, RecordedShapes shapes)
 {
@@ -41,7 +41,7 @@ internal sealed class ShapeAgreement(string machine, RecordedShapes shapes)
         where other.Shape?.Hash != Hash || other.Shape?.Stage == ShapeStage.Offered
         orderby other.Shape?.Hash == Hash
         select other.Shape is not { } shape ? $"node {other.Node} is not heard"
-            : shape.Hash == 0 ? $"node {other.Node} is not ready, or runs an older version of Paxos"
+            : shape.Hash == 0 ? $"node {other.Node} is not ready"
             : shape.Hash != Hash ? $"node {other.Node} runs a release with other commands"
             : $"node {other.Node} has not recorded it yet";
 

@@ -18,7 +18,7 @@ internal sealed record ShapeRecord
     /// <summary>The commands that may enter the log, if this node has promised more than all members have agreed on.</summary>
     public JsonShape[]? Agreed { get; init; }
 
-    /// <summary>The subtypes and cases of the commands that this node has never applied, such as queries. 0.5.0 drops this list.</summary>
+    /// <summary>The subtypes and cases of the commands that this node has never applied, such as queries. Null: not recorded.</summary>
     public string[]? Unlogged { get; init; }
 
     /// <summary>Identifies the commands of a release. It is not stored.</summary>

@@ -4,7 +4,7 @@ using static Paxos.Actors.StateMachines.ShapeComparison;
 namespace Paxos.Actors.StateMachines;
 
 /// <summary>Copies a recorded shape, and takes from a release what the record leaves open. The release's additions stay out.</summary>
-/// <remarks>A record of 0.5.0 lacks the types of scalars and the cases of unions, and a release may respell an enum member.</remarks>
+/// <remarks>A record from log rules 13 lacks the types of scalars and the cases of unions. A release may respell an enum member.</remarks>
 internal sealed class ShapeRefinement(JsonShape[] recorded, JsonShape[] release)
 {
     private readonly List<JsonShape> shapes = [];

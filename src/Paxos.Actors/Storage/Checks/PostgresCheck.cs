@@ -173,7 +173,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
                 $"The PostgreSQL database {Database.Name} does not have the schema of the journal. Create it, or correct "
                 + $"{Database.Plugin.Path}.connection-string.");
         }
-        // The default table has the schema's key, as in release 0.5.0, so an old and a new process exclude each other.
+        // The default table has the schema's key, as in all releases, so an old and a new process exclude each other.
         // With any other table, they do not.
         var table = Database.TableName is "journal" ? 0 : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(Database.TableName));
         return LockClass | (schema ^ table);

@@ -69,8 +69,8 @@ internal static class Drivers
     }
 
     /// <summary>
-    /// Returns true if the node creates and counts the table. With other names for the same driver, such as Npgsql, release 0.5.0 counts
-    /// no records, so after a rollback the peers would take the node for an older copy.
+    /// Returns true if the node creates and counts the table. With other names for the same driver, such as Npgsql, the previous release
+    /// counts no records, so after a rollback the peers would take the node for an older copy.
     /// </summary>
     public static bool IsManaged(string provider) => DialectOf(provider) is Dialect.Postgres or Dialect.MySql;
 

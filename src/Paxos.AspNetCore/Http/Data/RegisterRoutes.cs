@@ -11,7 +11,6 @@ internal sealed class RegisterRoutes(Func<IRegisterStore> registers, RegisterWat
     public const string Prefix = RequestTarget.Registers;
     public const string TtlHeader = "Paxos-TTL";
     public const string SessionHeader = "Paxos-Session";
-    public const string KeepHeader = "Paxos-Can-Keep-Lifetime";
     public const string Keep = "keep-lifetime";
 
     private static readonly string[] Conditions = [HeaderNames.IfMatch, HeaderNames.IfNoneMatch];
@@ -62,9 +61,6 @@ internal sealed class RegisterRoutes(Func<IRegisterStore> registers, RegisterWat
             context.Response.Headers[TtlHeader] = ttl.ToString(CultureInfo.InvariantCulture);
         if (item.Session is { } session)
             context.Response.Headers[SessionHeader] = session.ToString(CultureInfo.InvariantCulture);
-        // Without it, the CLI of 0.5.0 imitates a put that keeps the lifetime.
-        if (item is not { Ttl: null, Session: null })
-            context.Response.Headers[KeepHeader] = "true";
         if (conditions.IsKnown(item.Version))
         {
             context.Response.StatusCode = StatusCodes.Status304NotModified;

@@ -4,7 +4,7 @@ using Paxos.Actors.Storage;
 namespace Paxos.Node.Hosting;
 
 /// <summary>
-/// Refuses a start that would separate a node from its votes. Releases before 0.5.0 ignore a variable such as <c>Paxos__DataDir</c> if the
+/// Refuses a start that would separate a node from its votes. Early releases ignore a variable such as <c>Paxos__DataDir</c> if the
 /// other settings lead to an existing node, so that node may have run while the variable was set.
 /// </summary>
 internal static class ExistingNode

@@ -10,9 +10,6 @@ internal static class TransientKeys
     /// <summary>The documented prefix, for the CLI, proxies and the web UI.</summary>
     public const string Prefix = "paxos-retry-";
 
-    // The CLI of 0.5.0 appends 32 hexadecimal digits.
-    private const string CliPrefix = "paxos-";
-
     // An import into ZooKeeper's tree appends 26 hexadecimal digits.
     private const string ImportPrefix = "zookeeper-import-";
 
@@ -22,8 +19,7 @@ internal static class TransientKeys
     private static readonly SearchValues<char> LowerHex = SearchValues.Create("0123456789abcdef");
     private static readonly SearchValues<char> UpperHex = SearchValues.Create("0123456789ABCDEF");
 
-    public static bool Includes(string key) =>
-        key.StartsWith(Prefix, StringComparison.Ordinal) || Has(key, CliPrefix, 32, LowerHex) || Has(key, ImportPrefix, 26, UpperHex);
+    public static bool Includes(string key) => key.StartsWith(Prefix, StringComparison.Ordinal) || Has(key, ImportPrefix, 26, UpperHex);
 
     /// <summary>Returns the key of a user's scope in a form that is transient if the original key is.</summary>
     public static string Mark(string scoped, string original) => Includes(original) ? ScopedMark + scoped : scoped;

@@ -87,9 +87,6 @@ internal readonly record struct EntryRules(ulong Number)
     /// <summary>An app's machine refuses a snapshot that lacks a constructor's parameter, instead of passing zero for it.</summary>
     public bool SnapshotsNeedParameters => Number >= 14;
 
-    /// <summary>The snapshot of an app's machine may hold what plain JSON cannot. Releases without these rules could not read it.</summary>
-    public bool SnapshotsAreLossless => Number >= 14;
-
     /// <summary>A command can be an attempt (<see cref="AttemptKind"/>). Releases without these rules cannot decode it.</summary>
     public bool CommandsCanBeAttempts => Number >= 14;
 

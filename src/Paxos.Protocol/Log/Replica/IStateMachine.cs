@@ -150,8 +150,7 @@ internal interface INotificationSet
 }
 
 /// <param name="NeedsParameters">See <see cref="EntryRules.SnapshotsNeedParameters"/>.</param>
-/// <param name="IsLossless">See <see cref="EntryRules.SnapshotsAreLossless"/>.</param>
-internal readonly record struct SnapshotRules(bool NeedsParameters, bool IsLossless)
+internal readonly record struct SnapshotRules(bool NeedsParameters)
 {
-    public static SnapshotRules Of(EntryRules rules) => new(rules.SnapshotsNeedParameters, rules.SnapshotsAreLossless);
+    public static SnapshotRules Of(EntryRules rules) => new(rules.SnapshotsNeedParameters);
 }

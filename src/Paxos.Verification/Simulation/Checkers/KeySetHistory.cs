@@ -38,16 +38,15 @@ internal sealed class KeySetHistory(ulong timeoutMs, bool isExact, Action<string
         .FirstOrDefault(problem => problem is not null);
 
     /// <param name="era">Changes when a restored cluster may have lost writes.</param>
-    /// <param name="hasRules13">True if the log takes a put that keeps the session of its key, and a renewal of several sessions.</param>
-    /// <param name="hasAttempts">True if the log takes a transaction that is an attempt.</param>
-    public KeySetOperation Begin(Random random, long nowUs, int era = 0, bool hasRules13 = false, bool hasAttempts = false)
+    /// <param name="hasRules">True if the log takes attempts, puts that keep a session, and renewals of several sessions.</param>
+    public KeySetOperation Begin(Random random, long nowUs, int era = 0, bool hasRules = false)
     {
         // Half of the timeout allows for fast clocks.
         var untilUs = nowUs + ((long)timeoutMs * 500);
         if (sets is [.., var set] && era == lastEra && set.Count < MaxOperations && set.Count(each => each.ReturnedUs is null) < MaxUnanswered)
         {
-            var command = Draw(random, hasRules13);
-            set.Add(new KeySetOperation(hasAttempts ? SometimesAsAttempt(command) : command, nowUs) { KeepsUntilUs = untilUs });
+            var command = Draw(random, hasRules);
+            set.Add(new KeySetOperation(hasRules ? SometimesAsAttempt(command) : command, nowUs) { KeepsUntilUs = untilUs });
             return set[^1];
         }
         var session = (ulong)sets.Count + 1;
@@ -113,19 +112,19 @@ internal sealed class KeySetHistory(ulong timeoutMs, bool isExact, Action<string
 
     private List<KeySetOperation> SetOf(KeySetOperation operation) => sets.FindLast(set => set.Contains(operation))!;
 
-    private RegisterCommand Draw(Random random, bool hasRules13)
+    private RegisterCommand Draw(Random random, bool hasRules)
     {
         var (session, prefix) = ((ulong)sets.Count, PrefixOf(sets.Count));
         return random.Next(20) switch
         {
             0 => new RegisterCommand.CloseSession { Session = session },
             // The second session never exists.
-            1 when hasRules13 && lastValue % 2 == 0 => new RegisterCommand.RenewSessions(new([session, KeySetModel.NoSession])),
+            1 when hasRules && lastValue % 2 == 0 => new RegisterCommand.RenewSessions(new([session, KeySetModel.NoSession])),
             1 => new RegisterCommand.RenewSession { Session = session },
             2 or 3 => new RegisterCommand.DeletePrefix(prefix),
             4 => new RegisterCommand.ForgetFences(prefix),
             < 9 when Step(Keys(1).Single()) is not RegisterCommand.Get and var single =>
-                single is RegisterCommand.Put put && hasRules13 && lastValue % 2 == 0 ? put with { KeepsLifetime = true } : single,
+                single is RegisterCommand.Put put && hasRules && lastValue % 2 == 0 ? put with { KeepsLifetime = true } : single,
             _ => new RegisterCommand.Transaction(
                 new([.. Keys(random.Next(2)).Select(Comparison)]), new([.. Keys(random.Next(2, 4)).Select(Step)]), new([.. Keys(random.Next(4)).Select(Step)])),
         };

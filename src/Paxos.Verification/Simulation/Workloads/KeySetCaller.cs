@@ -17,9 +17,8 @@ internal sealed class KeySetCaller(LogSimulation world)
             Begin();
             return;
         }
-        var hasRules13 = up.Exists(node => node.Replica?.Rules >= Protocol.Log.LogRules.Oldest);
-        var hasAttempts = up.Exists(node => node.Replica?.Rules >= Protocol.Log.LogRules.Attempts);
-        var operation = world.KeySets.Begin(world.Random, world.Schedule.NowUs, hasRules13: hasRules13, hasAttempts: hasAttempts);
+        var hasRules = up.Exists(node => node.Replica?.Rules >= Protocol.Log.LogRules.Oldest);
+        var operation = world.KeySets.Begin(world.Random, world.Schedule.NowUs, hasRules: hasRules);
         up[world.Random.Next(up.Count)].Front!.Submit(operation.Command.Encode(), null, (outcome, result) =>
         {
             if (outcome == Outcome.Done)

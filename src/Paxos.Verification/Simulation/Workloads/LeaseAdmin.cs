@@ -16,7 +16,7 @@ internal sealed class LeaseAdmin(LeaseChecker checker, LogSimulation world)
             return;
         Begin();
         var held = checker.Holders.Where(lease => lease.Value.Token > 0).OrderBy(lease => lease.Key, StringComparer.Ordinal).ToList();
-        var up = world.Nodes.FindAll(node => node.Front is not null && node.Replica?.Rules >= LogRules.EndedClaims);
+        var up = world.Nodes.FindAll(node => node.Front is not null && node.Replica?.Rules >= LogRules.Oldest);
         if (held.Count == 0 || up.Count == 0)
             return;
         var ((name, holder), called) = (held[world.Random.Next(held.Count)], up[world.Random.Next(up.Count)]);

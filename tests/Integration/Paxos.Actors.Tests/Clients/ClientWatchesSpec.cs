@@ -103,6 +103,7 @@ public sealed class ClientWatchesSpec
         {
             var lineage = FormationFormat.ToProto(cluster["a"].Logs.Membership.Lineage);
             var calls = new Proto.Calls { Caller = 7, Cluster = cluster["a"].Settings.Cluster, Lineage = lineage };
+            calls.MaxReplyBytes = uint.MaxValue;
             calls.Items.Add(new Proto.Call { Watch = new() { Id = id, Page = page, Key = "k" } });
             receptionist.Tell(new Calls(calls), probe.Ref);
             return (await probe.ExpectMsgAsync<Replies>()).Content.Items[0].Events is not null;

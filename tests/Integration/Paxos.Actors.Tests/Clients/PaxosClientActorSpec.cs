@@ -218,7 +218,7 @@ public sealed class PaxosClientActorSpec
 
     [Theory]
     [InlineData("", 0)]
-    [InlineData("paxos", 12)]
+    [InlineData("paxos", 13)]
     public Task A_member_that_is_too_old_gets_no_call_and_the_caller_learns_why(string name, ulong rules) =>
         VirtualTime.RunAsync(async () =>
     {
@@ -227,7 +227,7 @@ public sealed class PaxosClientActorSpec
 
         var refused = await Assert.ThrowsAsync<NotAppliedException>(() => Client(cluster, [a]).Registers.WriteAsync("lamp", Blue));
 
-        Assert.Contains("has not reached log rules 13, so it is ignored. Upgrade the members", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("log rules 14, so it is ignored. Upgrade the members to 0.6.0", refused.Message, StringComparison.Ordinal);
         Assert.Empty(a.Got);
     });
 

@@ -73,18 +73,19 @@ public sealed class ReceptionistSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task The_calls_of_an_app_that_does_not_name_its_cluster_are_refused_as_too_old(bool hasId) => VirtualTime.RunAsync(async () =>
+    public Task The_calls_of_an_app_that_names_no_size_of_replies_are_refused_as_too_old(bool hasId) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1);
         using var inbox = Inbox.Create(cluster.System("a"));
         var write = Command(new RegisterCommand.Put("lamp", Blue).Encode());
         var lineage = hasId ? FormationFormat.ToProto(cluster["a"].Logs.Membership.Lineage) : null;
+        var calls = new Proto.Calls { Caller = 7, Cluster = hasId ? "paxos" : "", Lineage = lineage, Items = { write } };
 
-        inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7, Lineage = lineage, Items = { write } }));
+        inbox.Send(Receptionist(cluster), new Calls(calls));
 
         var failed = Assert.Single(((Replies)await inbox.ReceiveAsync(TimeSpan.FromSeconds(30))).Content.Items).Failed;
         Assert.Equal(Invalid, failed.Failure);
-        Assert.Contains("Upgrade its packages to 0.5.0", failed.Message, StringComparison.Ordinal);
+        Assert.Contains("Upgrade its packages to 0.6.0", failed.Message, StringComparison.Ordinal);
         Assert.Contains(cluster.LogOf("a"), entry => $"{entry.Message}" == failed.Message);
         Assert.Null(await cluster["a"].Registers.ReadAsync("lamp"));
     });
@@ -237,6 +238,7 @@ public sealed class ReceptionistSpec
     private static void Send(Inbox inbox, SimulatedCluster cluster, Proto.Calls calls)
     {
         calls.Cluster = calls.Cluster is "" ? cluster["a"].Settings.Cluster : calls.Cluster;
+        calls.MaxReplyBytes = uint.MaxValue;
         calls.Lineage = FormationFormat.ToProto(cluster["a"].Logs.Membership.State.InForce?.Configuration.Lineage ?? default(Lineage));
         inbox.Send(Receptionist(cluster), new Calls(calls));
     }

@@ -1,5 +1,8 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
+using Paxos.Actors.Registers;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Registers;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests.Deployments;
@@ -7,10 +10,10 @@ namespace Paxos.Actors.Tests.Deployments;
 /// <summary>A log with entries under old rules gets today's rules before any command. A node that lacks them is ignored.</summary>
 public sealed class OldRulesSpec
 {
-    // Under these rules, a replica rejects a put that keeps the lifetime of its key.
-    private const ulong OldRules = 12;
+    // Under these rules, a replica rejects an update with an idempotency key.
+    private const ulong OldRules = 13;
 
-    private const string Refusal = "Node c supports only log rules 12, and this node needs 13";
+    private const string Refusal = "Node c supports only log rules 13, and this node needs 14";
 
     private static readonly byte[] Blue = "blue"u8.ToArray();
 
@@ -29,7 +32,7 @@ public sealed class OldRulesSpec
         Assert.True((await cluster.StartApp().Registers.WriteAsync("new", Blue)).Created);
 
         Assert.Equal(LogRules.Oldest, cluster["a"].Logs.Membership.Board.Rules);
-        Assert.Contains("Start that node with 0.5.0", Assert.Single(cluster.Lines("a", Refusal)), StringComparison.Ordinal);
+        Assert.Contains("Start that node with 0.6.0", Assert.Single(cluster.Lines("a", Refusal)), StringComparison.Ordinal);
         await cluster.DeployAsync("c", PaxosSetup.Empty);
         await cluster.ReadyAsync();
         Assert.Equal(["new", "old"], (await cluster["c"].Registers.RangeAsync("")).Items.Select(item => item.Key));
@@ -56,16 +59,37 @@ public sealed class OldRulesSpec
 
         foreach (var paxos in (IPaxos[])[node, app])
         {
-            var refused = await Assert.ThrowsAsync<NotAppliedException>(() => paxos.Register<string>("lamp").TryReplaceAsync(version, "x"));
-            Assert.Contains("has log rules 12, and this node sends no command before rules 13", refused.Message, StringComparison.Ordinal);
+            var refused = await Assert.ThrowsAsync<NotAppliedException>(() => UpdateAsync(paxos, "x"));
+            Assert.Contains("has log rules 13, and this node sends no command before rules 14", refused.Message, StringComparison.Ordinal);
         }
 
         Assert.False(node.Status.IsReady);
         Assert.Equal(version, (await node.Registers.ReadAsync("lamp"))!.Version);
-        var waiting = node.Register<string>("lamp").TryReplaceAsync(version, "red");
+        var waiting = UpdateAsync(node, "red");
         await cluster.DeployAsync("e", previous);
-        Assert.NotNull(await waiting);
+        Assert.Equal("red", (await waiting).Value);
         await cluster.ReadyAsync();
+
+        static Task<Versioned<string>> UpdateAsync(IPaxos paxos, string color) =>
+            paxos.Register<string>("lamp").UpdateAsync(_ => color, new() { IdempotencyKey = color });
+    });
+
+    [Theory]
+    [InlineData(LogRules.Oldest)]
+    [InlineData(LogRules.Newest)]
+    public Task A_command_that_needs_newer_rules_is_proposed_only_under_them(ulong newest) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"paxos.log.newest-rules = {newest}");
+        var calls = new LogCalls(cluster["b"].Logs.Membership, cluster["b"].Settings);
+        var put = new RegisterCommand.Put("lamp", new(Blue)).Encode();
+
+        var failure = await Record.ExceptionAsync(() => calls.ApplyAsync(put, null, default, new() { NeededRules = LogRules.Newest }));
+
+        if (newest == LogRules.Newest)
+            Assert.Null(failure);
+        else
+            Assert.Contains("needs log rules 15", Assert.IsType<NotAppliedException>(failure).Message, StringComparison.Ordinal);
+        Assert.Equal(failure is null, await cluster["a"].Registers.ReadAsync("lamp") is not null);
     });
 
     [Fact]

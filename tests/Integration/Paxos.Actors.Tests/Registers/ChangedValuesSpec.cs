@@ -150,7 +150,7 @@ public sealed class ChangedValuesSpec
     private static string? ChangeOfState<T>(T item)
     {
         string? found = null;
-        StateJson<Box<T>>.Of(new()).Encode(new(item), mayExtend: false, change => found = change);
+        StateJson<Box<T>>.Of(new()).Encode(new(item), change => found = change);
         return found;
     }
 

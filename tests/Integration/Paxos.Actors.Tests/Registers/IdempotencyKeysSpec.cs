@@ -8,7 +8,7 @@ namespace Paxos.Actors.Tests;
 
 public sealed class IdempotencyKeysSpec
 {
-    private const string CliKey = "paxos-0123456789abcdef0123456789abcdef";
+    private const string CliKey = "paxos-retry-0123456789abcdef0123456789abcdef";
 
     private static readonly byte[] One = [1];
 

@@ -209,22 +209,16 @@ public sealed class TypedTransactionsSpec
     [Theory]
     [InlineData("a")]
     [InlineData("app")]
-    public Task Under_rules_13_only_what_needs_later_rules_is_refused(string caller) =>
-        RunAsync(caller, "paxos.log.newest-rules = 13", async store =>
+    public Task Under_rules_14_attempts_keep_lifetimes_and_take_idempotency_keys(string caller) =>
+        RunAsync(caller, "paxos.log.newest-rules = 14", async store =>
         {
-            Assert.Equal((1, 2), (await IncrementAsync(store), await IncrementAsync(store)));
-            var last = await store.Register<int>("x").PutAsync(3, new() { Ttl = Minute });
-            Func<Task>[] calls =
-            [
-                () => IncrementAsync(store),
-                () => store.TransactAsync(tx => tx.GetAsync<int>("x"), Once),
-                () => store.Register<int>("x").UpdateAsync(old => old + 1, Once),
-            ];
+            await store.Register<int>("x").PutAsync(1, new() { Ttl = Minute });
 
-            foreach (var call in calls)
-                Assert.Contains("log rules 14", (await Assert.ThrowsAsync<NotAppliedException>(call)).Message, StringComparison.Ordinal);
+            Assert.Equal(2, await IncrementAsync(store, Once));
+            Assert.Equal(3, (await store.Register<int>("x").UpdateAsync(old => old + 1, new() { IdempotencyKey = "other" })).Value);
 
-            Assert.Equal(last!.Version, (await store.RangeAsync("")).Revision);
+            await Assert.ThrowsAsync<AlreadyAppliedException>(() => IncrementAsync(store, Once));
+            Assert.NotNull((await store.ReadAsync("x"))!.Ttl);
         });
 
     [Fact]

@@ -135,17 +135,6 @@ public sealed class ExternalJournalSpec : IDisposable
         Assert.DoesNotMatch("secret|\n", refused.Message);
     }
 
-    [Fact]
-    public void A_node_reads_the_counts_that_the_last_release_sends_in_other_fields()
-    {
-        var hello = new Hello(null, false, Journal: 9, new Heard(new Incarnation(1), Journal: 7), Began: 5);
-        var sent = FormationFormat.ToProto(new Heartbeat(hello, null, 1, "", new Dictionary<NodeId, string>()));
-        (sent.HiddenJournal, sent.HiddenBegan, sent.Heard.HiddenJournal) = (sent.Journal, sent.Began, sent.Heard.Journal);
-        (sent.Journal, sent.Began, sent.Heard.Journal) = (0, 0, 0);
-
-        Assert.Equal(hello, FormationFormat.FromProto(sent).Hello);
-    }
-
     private static async Task HasStoppedAsync(SimulatedCluster cluster, NodeState state)
     {
         await cluster.UntilAsync(() => cluster["a"].Status.State == state, $"a is {state}", within: TimeSpan.FromSeconds(2));

@@ -28,7 +28,7 @@ public sealed class ReplayIgnoresSettingsSpec
         ["paxos.insecure"] = "[nodes]",
         ["paxos.log-format"] = "json",
         ["paxos.log.idempotency-capacity"] = "1",
-        ["paxos.log.newest-rules"] = "13",
+        ["paxos.log.newest-rules"] = "14",
         ["paxos.log.skip-undecodable"] = "[\"default:1000\", \"zookeeper:1000\"]",
         ["paxos.journal-plugin"] = "\"paxos.sqlite-journal\"",
         ["paxos.client.cluster"] = "other",

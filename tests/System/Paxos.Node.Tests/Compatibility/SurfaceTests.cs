@@ -28,7 +28,7 @@ public sealed class SurfaceTests(SurfaceTests.Release release) : IClassFixture<S
     [InlineData("namespace", "Paxos.Actors.Members")]
     [InlineData("type", "RetirementRefusedException")]
     [InlineData("member", "WatchBatchesAsync")]
-    [InlineData("member", "QuotaExceeded")]
+    [InlineData("member", "Contended")]
     [InlineData("member", "ExceptionType")]
     [InlineData("command", "paxos journal move")]
     [InlineData("flag", "--dry-run")]

@@ -109,9 +109,9 @@ public sealed class TypedSettingsTests : IDisposable
 
     [Theory]
     [InlineData(0)]
-    [InlineData(12)]
+    [InlineData(13)]
     public void Log_rules_below_the_oldest_stop_the_start(int rules) => Assert.Contains(
-        "Remove the setting on all nodes, or set 13",
+        "Remove the setting on all nodes, or set 14 to keep a way back to 0.6.0",
         Assert.Throws<UsageException>(() => Compose($"paxos.log.newest-rules = {rules}")).Message);
 
     [Fact]

@@ -390,7 +390,7 @@ public sealed class LeaseMachineTests
         Assert.True(Renew(0, 1)[0].IsValid);
     }
 
-    private EndAnswer End(string lease, ulong token, ulong atMs = 0, ulong rules = LogRules.EndedClaims)
+    private EndAnswer End(string lease, ulong token, ulong atMs = 0, ulong rules = LogRules.Oldest)
     {
         var context = new Context(1, ++index, atMs, 0, 0, 0) { Rules = new EntryRules(rules) };
         leases.Apply(context, new LeaseCommand.End(lease, token).Encode(), output);

@@ -15,7 +15,7 @@ public sealed class FirstRulesTests
         run
         submit a color=blue
         run
-        expect chosen 2 use rules 13 + settings
+        expect chosen 2 use rules 14 + settings
         expect applied a b 3
         expect holds b color=blue
         """);
@@ -37,7 +37,7 @@ public sealed class FirstRulesTests
         stand b
         run
         expect chosen 2 no-op
-        expect chosen 3 use rules 13 + settings
+        expect chosen 3 use rules 14 + settings
         expect lacks b color
         """);
 

@@ -118,7 +118,7 @@ public sealed class KeyRetentionTests
     }
 
     [Theory]
-    [InlineData("paxos-0123456789abcdef0123456789abcdef", true)]
+    [InlineData("paxos-0123456789abcdef0123456789abcdef", false)]
     [InlineData("paxos-retry-7f3a", true)]
     [InlineData("zookeeper-import-0A0123456789ABCDEF00000001", true)]
     [InlineData("0123456789abcdef0123456789abcdef", false)]
