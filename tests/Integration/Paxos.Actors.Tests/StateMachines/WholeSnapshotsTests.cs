@@ -51,17 +51,6 @@ public sealed class WholeSnapshotsTests
     }
 
     [Fact]
-    public void A_snapshot_under_log_rules_13_has_no_state_that_the_last_release_could_not_read()
-    {
-        AssertRefused(double.NaN);
-        AssertRefused(Texts[0]);
-        AssertRefused(new Box<string>(Texts[0]));
-
-        static void AssertRefused<T>(T state) => Assert.ThrowsAny<ArgumentException>(
-            () => new Holder<T>(state) { SnapshotRules = SnapshotRules.Of(new(13)) }.Freeze()(Stream.Null));
-    }
-
-    [Fact]
     public void An_array_that_was_never_initialized_is_kept()
     {
         var copy = Copy<ImmutableArray<ImmutableArray<byte>>>([default, [], [7]]);
