@@ -95,7 +95,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         {
             var (commands, results) = (Codecs.For<TCommand>(), Codecs.For<TResult>());
             if (DefaultCodecs<TCommand, TResult>.Problem is { } problem)
-                throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(name));
+                throw new ArgumentException(MachineProblems.Refusal(name, [problem]), nameof(name));
             return new StateMachineClient<TCommand, TResult>(name, machine, commands, results, _ => null, warnings.Unreadable);
         }
         return known.Connect(machine, warnings) as IStateMachineClient<TCommand, TResult> ?? throw known.WrongTypes<TCommand, TResult>();
@@ -110,7 +110,8 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
     // An app may ask for its machine before each call, so the types are checked once.
     private static class DefaultCodecs<TCommand, TResult>
     {
-        public static readonly string? Problem = MachineSetup.CallProblem(Codecs.For<TCommand>(), Codecs.For<TResult>());
+        public static readonly string? Problem =
+            MachineProblems.OfCalls(Codecs.For<TCommand>(), Codecs.For<TResult>()).FirstOrDefault();
     }
 }
 

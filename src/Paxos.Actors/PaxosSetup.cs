@@ -101,41 +101,19 @@ public sealed class PaxosSetup : Setup
     /// <param name="results">Like <paramref name="commands"/>.</param>
     /// <exception cref="ArgumentException">The name is invalid or in use, or JSON would lose a part of a command or a result.</exception>
     public PaxosSetup WithMachine<TCommand, TResult>(
-        string name, Func<StateMachine<TCommand, TResult>> create, ICodec<TCommand>? commands = null, ICodec<TResult>? results = null)
-    {
-        MachineSetup.CheckName(name);
-        if (RegisterGroups.IsOne(name) || name == LeaseGroup.Name)
-            throw new ArgumentException($"The name '{name}' is reserved. Use another name for the machine.", nameof(name));
-        if (Machines.Any(machine => machine.Name == name))
-            throw new ArgumentException($"There are two machines with the name '{name}'. Each machine needs its own name.", nameof(name));
-        // The names are parts of file names.
-        if (!OperatingSystem.IsLinux() && Machines.FirstOrDefault(machine => machine.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } twin)
-            throw new ArgumentException($"The names '{twin.Name}' and '{name}' differ only in case, which this operating system ignores.", nameof(name));
-        (commands, results) = (Codecs.OfMachine(commands) ?? Codecs.For<TCommand>(), Codecs.ForResults(results, name));
-        if ((MachineSetup.CallProblem(commands, results) ?? (results as JsonCodec<TResult>)?.TypeChange) is { } problem)
-            throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(create));
-        var machine = new MachineSetup<TCommand, TResult>(name, create, commands, results);
-        return new PaxosSetup(this) { Machines = Machines.Add(machine) };
-    }
+        string name, Func<StateMachine<TCommand, TResult>> create, ICodec<TCommand>? commands = null, ICodec<TResult>? results = null) =>
+        Add(name, create, commands, results, problems: []);
 
     /// <inheritdoc cref="WithMachine{TCommand,TResult}" path="/*[not(self::exception)]"/>
     /// <exception cref="ArgumentException">
     /// The name is invalid or in use, or JSON would lose a part of the machine's data. Or the machine has state outside <c>State</c>, or
-    /// mutable data without <see cref="NoUndoAttribute"/> or <see cref="NotStateAttribute"/>.
+    /// mutable data without <see cref="NoUndoAttribute"/> or <see cref="NotStateAttribute"/>. The message lists all such problems.
     /// </exception>
     public PaxosSetup WithMachine<TState, TCommand, TResult>(
         string name,
         Func<StateMachine<TState, TCommand, TResult>> create,
         ICodec<TCommand>? commands = null,
-        ICodec<TResult>? results = null)
-    {
-        using (new MachineReading())
-        {
-            if (create().DataProblem is { } problem)
-                throw new ArgumentException(MachineSetup.Refusal(name, problem), nameof(create));
-        }
-        return WithMachine<TCommand, TResult>(name, create, commands, results);
-    }
+        ICodec<TResult>? results = null) => Add(name, create, commands, results, MachineProblems.OfMachine(create));
 
     /// <summary>Serves only these users, apart from the members. The cluster keeps them.</summary>
     internal PaxosSetup WithUsers(UserDirectory users) =>
@@ -147,4 +125,27 @@ public sealed class PaxosSetup : Setup
     /// </summary>
     /// <param name="start">Opens the listener. Calls fail until the node is ready.</param>
     public PaxosSetup WithListener(Func<PaxosExtension, CancellationToken, Task<IAsyncDisposable>> start) => new(this) { Listeners = Listeners.Add(start) };
+
+    private PaxosSetup Add<TCommand, TResult>(
+        string name,
+        Func<StateMachine<TCommand, TResult>> create,
+        ICodec<TCommand>? commands,
+        ICodec<TResult>? results,
+        IEnumerable<string> problems)
+    {
+        MachineSetup.CheckName(name);
+        if (RegisterGroups.IsOne(name) || name == LeaseGroup.Name)
+            throw new ArgumentException($"The name '{name}' is reserved. Use another name for the machine.", nameof(name));
+        if (Machines.Any(machine => machine.Name == name))
+            throw new ArgumentException($"There are two machines with the name '{name}'. Each machine needs its own name.", nameof(name));
+        // The names are parts of file names.
+        if (!OperatingSystem.IsLinux() && Machines.FirstOrDefault(machine => machine.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } twin)
+            throw new ArgumentException($"The names '{twin.Name}' and '{name}' differ only in case, which this operating system ignores.", nameof(name));
+        (commands, results) = (Codecs.OfMachine(commands) ?? Codecs.For<TCommand>(), Codecs.OfMachine(results) ?? Codecs.For<TResult>());
+        problems = [.. problems, .. MachineProblems.OfResults(results), .. MachineProblems.OfCalls(commands, results)];
+        if (MachineProblems.Refusal(name, problems) is { } refusal)
+            throw new ArgumentException(refusal, nameof(create));
+        var machine = new MachineSetup<TCommand, TResult>(name, create, commands, Codecs.ForResults(results, name));
+        return new PaxosSetup(this) { Machines = Machines.Add(machine) };
+    }
 }

@@ -37,7 +37,8 @@ public record Put<T>(string Key, T Value, object? Request = null) : GatewayCall(
 
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options)
     {
-        var written = await PutAsync(RegistersOf(paxos, options), Codecs.ForRegister(Codec).Encode(Value)).ConfigureAwait(false);
+        var codec = Codecs.ForMessage(this, Key, Codec);
+        var written = await PutAsync(RegistersOf(paxos, options), codec.Encode(Value)).ConfigureAwait(false);
         return written.Happened ? new PutSuccess(Key, written.Version) : new VersionMismatch(Key, written.Version);
     }
 
@@ -81,7 +82,7 @@ public sealed record CompareAndSet<T>(string Key, ulong Version, T Value, object
         {
             // An unreadable value fails as in an update.
             _ = new RegisterDecoder<T>(store, Codec).Decode(Key, stored.Version, stored.Value);
-            return JsonUpdate.Apply(json, stored, bytes);
+            return JsonUpdate.Apply(json, stored, bytes).Bytes;
         }
 
         byte[]? TryMerge()
@@ -120,7 +121,8 @@ public sealed record Update<T>(string Key, Func<T?, T> Modify, object? Request =
 
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options)
     {
-        var (value, version) = await RegistersOf(paxos, options).Register(Key, Codec).UpdateAsync(Modify, Options).ConfigureAwait(false);
+        var register = RegistersOf(paxos, options).Register(Key, Codecs.ForMessage(this, Key, Codec));
+        var (value, version) = await register.UpdateAsync(Modify, Options).ConfigureAwait(false);
         return new UpdateSuccess<T>(Key, value, version);
     }
 }

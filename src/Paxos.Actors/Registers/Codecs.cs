@@ -8,6 +8,9 @@ namespace Paxos.Actors.Registers;
 /// <summary>The default codecs: UTF-8 for strings, bytes as they are, and JSON for all other types.</summary>
 internal static class Codecs
 {
+    public const string ResultsMustAgree =
+        "If the machine has data already, read docs/operations/upgrade.md first, because all nodes must encode results alike.";
+
     public static ICodec<T> For<T>() => (ICodec<T>)(typeof(T) switch
     {
         var type when type == typeof(string) => new Text(),
@@ -19,6 +22,15 @@ internal static class Codecs
     /// <summary>Returns the codec with which every call reads and writes a register.</summary>
     /// <param name="own">Null: the default codec. It also reads JSON as people write it, because anybody may store a value.</param>
     public static ICodec<T> ForRegister<T>(ICodec<T>? own = null) => (own as JsonCodec<T>)?.InRegister ?? own ?? OfRegister<T>.Default;
+
+    /// <summary>Returns the codec for a message that writes a register. F# and generic helpers infer its type from the value.</summary>
+    /// <exception cref="ArgumentException">The message has no codec, and a base type declares its type as derived.</exception>
+    public static ICodec<T> ForMessage<T>(object message, string key, ICodec<T>? own)
+    {
+        if (own is null && DerivedTypes.BaseOf<T>() is not null)
+            DerivedTypes.Refuse<T>(key, Remedy.NameOf(message.GetType()));
+        return ForRegister(own);
+    }
 
     /// <summary>Returns the codec that an app has given to a state machine, or null.</summary>
     /// <exception cref="ArgumentException">It is the JSON codec of registers.</exception>
@@ -35,11 +47,9 @@ internal static class Codecs
     /// <exception cref="ArgumentException">JSON would lose a part of such a value.</exception>
     public static ICodec<T> ForResults<T>(ICodec<T>? results, string machine) => (OfMachine(results) ?? For<T>()) switch
     {
-        JsonCodec<T> { TypeProblem: { } problem } =>
+        JsonCodec<T> { TypeProblems: [var problem, ..] } =>
             throw new ArgumentException(
-                $"The results and notifications of machine '{machine}' would lose data in JSON serialization. {problem} "
-                + "If the machine has data already, read docs/operations/upgrade.md first, "
-                + "because all nodes must encode results alike.",
+                $"The results and notifications of machine '{machine}' would lose data in JSON serialization. {problem} {ResultsMustAgree}",
                 nameof(results)),
         JsonCodec<T> json => json.Unchecked(),
         var other => other,
@@ -54,7 +64,7 @@ internal static class Codecs
     };
 
     private static JsonSerializerOptions WithoutComputed =>
-        field ??= new() { TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(OmitComputed) };
+        field ??= new(PlainJson.Options) { TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(OmitComputed) };
 
     private static void OmitComputed(JsonTypeInfo info)
     {

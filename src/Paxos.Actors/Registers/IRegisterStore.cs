@@ -69,7 +69,7 @@ public sealed record RegisterPage(ulong Revision, IReadOnlyList<RegisterItem> It
 /// <summary>A page of registers with values of one type.</summary>
 /// <param name="Revision">The store's revision at which the page was read.</param>
 /// <param name="Items">The readable values by their whole keys, in the order of the keys.</param>
-/// <param name="Unreadable">The keys whose values the codec refused, each with its exception.</param>
+/// <param name="Unreadable">The keys that the range has skipped on request, each with the exception of the codec.</param>
 /// <param name="Next">The value of <c>after</c> for the next page. Null: this is the last page.</param>
 public sealed record RegisterPage<T>(
     ulong Revision, IReadOnlyDictionary<string, Versioned<T>> Items, ImmutableDictionary<string, Exception> Unreadable, string? Next);
@@ -214,10 +214,12 @@ public static class RegisterStoreExtensions
         ? throw new ArgumentException(problem, nameof(key))
         : new Register<T>(store, key, codec);
 
-    /// <summary>Returns a page of the registers with this prefix. An unreadable value is logged, and is not among the items.</summary>
+    /// <summary>Returns a page of the registers with this prefix.</summary>
     /// <param name="after">The page begins after this key, or with the first one.</param>
     /// <param name="limit">1 to 1,000 keys, the unreadable ones included. A page also ends at 1 MiB of values.</param>
     /// <param name="codec">Null: <see cref="RegisterCodec.For"/>.</param>
+    /// <param name="skipUnreadable">True: an unreadable value is logged, and listed in <see cref="RegisterPage{T}.Unreadable"/>.</param>
+    /// <exception cref="FormatException">The codec cannot read a stored value.</exception>
     public static async Task<RegisterPage<T>> RangeAsync<T>(
         this IRegisterStore store,
         string prefix,
@@ -225,6 +227,7 @@ public static class RegisterStoreExtensions
         int limit = 100,
         Consistency consistency = Consistency.Linearizable,
         ICodec<T>? codec = null,
+        bool skipUnreadable = false,
         CancellationToken ct = default)
     {
         var page = await store.RangeAsync(prefix, after, limit, consistency, ct).ConfigureAwait(false);
@@ -233,7 +236,9 @@ public static class RegisterStoreExtensions
         var unreadable = ImmutableDictionary.CreateBuilder<string, Exception>();
         foreach (var (key, version, bytes) in page.Items)
         {
-            if (decoder.TryDecode(new(RegisterEventKind.Reset, page.Revision, key, bytes, version), out var value, out var failure))
+            if (!skipUnreadable)
+                items[key] = decoder.Decode(key, version, bytes);
+            else if (decoder.TryDecode(new(RegisterEventKind.Reset, page.Revision, key, bytes, version), out var value, out var failure))
                 items[key] = value!;
             else
                 unreadable[key] = failure.Cause;

@@ -18,7 +18,9 @@ public sealed class JsonCodec<T> : ICodec<T>
     private readonly JsonSerializerOptions options;
     private long encoded;
 
-    /// <param name="options">Null: the defaults of System.Text.Json. They must be the same on all nodes, and cannot be changed afterwards.</param>
+    /// <param name="options">
+    /// Null: the defaults of System.Text.Json, whatever its switches say. They must be the same on all nodes, and cannot change afterwards.
+    /// </param>
     /// <exception cref="InvalidOperationException">Reflection is off, and the options have no resolver of their own.</exception>
     public JsonCodec(JsonSerializerOptions? options = null)
     {
@@ -29,32 +31,40 @@ public sealed class JsonCodec<T> : ICodec<T>
                 + "project's property JsonSerializerIsReflectionEnabledByDefault to true. A file-based app needs the line "
                 + "'#:property PublishAot=false'.");
         }
-        (this.options, ReadsRegisters) = (options ?? JsonSerializerOptions.Default, options is null);
+        (this.options, ReadsRegisters) = (options ?? PlainJson.Options, options is null);
         this.options.MakeReadOnly(populateMissingResolver: true);
     }
 
     /// <summary>The options with which this codec reads and writes.</summary>
     internal JsonSerializerOptions Options => options == RegisterJson.Options ? RegisterJson.OptionsOf<T>() : options;
 
-    /// <summary>Why some values of the type would not be read back whole, or null.</summary>
-    internal string? TypeProblem => TypeCheck.Loss(options, typeof(T));
+    /// <summary>Why some values of the type would not be read back whole.</summary>
+    internal List<string> TypeProblems => TypeCheck.Losses(options, typeof(T));
 
-    /// <summary>Like <see cref="TypeProblem"/>, but also finds the changes that <see cref="Encode(T)"/> accepts.</summary>
-    internal string? TypeChange => TypeCheck.Loss(options, typeof(T), isStrict: true);
+    /// <summary>Like <see cref="TypeProblems"/>, but also finds the changes that <see cref="Encode(T)"/> accepts.</summary>
+    internal List<string> TypeChanges => TypeCheck.Losses(options, typeof(T), isStrict: true);
 
     /// <summary>The members that JSON cannot read, each with its remedy. A value works as long as they are null.</summary>
     internal IEnumerable<string> UnreadableMembers => TypeCheck.Unreadable(options, typeof(T));
 
     /// <summary>True for a codec of a register without options of the app. It reads with <see cref="RegisterJson"/>.</summary>
-    internal bool IsLenient => options == RegisterJson.Options || (IsExact && options == JsonSerializerOptions.Default);
+    internal bool IsLenient => options == RegisterJson.Options || (IsExact && options == PlainJson.Options);
 
     /// <summary>A codec with the same bytes that refuses any change of a value, and reads the names of enums.</summary>
-    internal JsonCodec<T> InRegister => field ??= new(options) { IsExact = true, Reading = EnumNames.AddedTo(options) };
+    internal JsonCodec<T> InRegister => field ??= new(options) { IsExact = true, Reading = RegisterJson.ReadingWith(options) };
 
     internal TypeModel Model => field ??= TypeModel.Of(options, typeof(T));
 
     /// <summary>Like <see cref="Unchecked"/>, but writes the same bytes in every process.</summary>
-    internal JsonCodec<T> Sorted => field ??= new(options) { IsChecked = false, Sorting = new(options) };
+    internal JsonCodec<T> Sorted => field ??= new(options) { IsChecked = false, Sorting = new(options, keepsUnions: true) };
+
+    /// <summary>Like <see cref="Unchecked"/>, but fails for the results that fail below log rules 15.</summary>
+    internal JsonCodec<T> OfOldResults =>
+        field ??= new(options == PlainJson.Options ? JsonSerializerOptions.Default : options) { IsChecked = false };
+
+    /// <summary>Like <see cref="Sorted"/>, but fails for the results that fail under log rules 14.</summary>
+    internal JsonCodec<T> OfOldSortedResults =>
+        field ??= new(OfOldResults.options) { IsChecked = false, Sorting = new(OfOldResults.options, keepsUnions: false) };
 
     /// <summary>True: outside of a state machine, it decodes like <see cref="InRegister"/>.</summary>
     internal bool ReadsRegisters { get; init; }
@@ -95,10 +105,14 @@ public sealed class JsonCodec<T> : ICodec<T>
                 onChange!(change);
             return bytes;
         }
+        catch (UnsetProperties.LostValueException e)
+        {
+            throw NotWhole(e.Message, e);
+        }
         // A getter of IPAddress throws SocketException.
         catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException or SocketException)
         {
-            throw NotWhole(TypeProblem ?? UnreadableMembers.FirstOrDefault() ?? $"{e.Message} {Remedy.OwnCodec}", e);
+            throw NotWhole(TypeProblems.Concat(UnreadableMembers).FirstOrDefault() ?? $"{e.Message} {Remedy.OwnCodec}", e);
         }
     }
 
@@ -148,7 +162,7 @@ public sealed class JsonCodec<T> : ICodec<T>
     private T Deserialize(ReadOnlyMemory<byte> json) =>
         IsLenient ? RegisterJson.Read<T>(json) : JsonSerializer.Deserialize<T>(json.Span, Reading ?? options)!;
 
-    // The log waits for each result, so only the 1st, 2nd, 4th, 8th and so on are compared. TypeChange checks the type.
+    // The log waits for each result, so only the 1st, 2nd, 4th, 8th and so on are compared. TypeChanges checks the type.
     private byte[] EncodeUnchecked(T value, Action<string>? onChange)
     {
         var bytes = Sorting?.Write(value) ?? JsonSerializer.SerializeToUtf8Bytes(value, options);

@@ -76,7 +76,7 @@ internal sealed class QueuedUpdate<T>(
     {
         var value = update(old is null ? default : register.DecodeForUpdate(old));
         // A copy, because a codec may return memory of the value, which the caller gets and may change.
-        var bytes = register.EncodeUpdate(old, value).ToArray();
+        var bytes = register.EncodeUpdate(old, value).Bytes.ToArray();
         var (expected, sentAt) = (old?.Version ?? 0, pace.Time.GetTimestamp());
         // The store refuses a larger value before it sends anything.
         hasSent = bytes.Length <= IRegisterStore.MaxValueBytes;

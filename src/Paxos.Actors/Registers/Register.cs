@@ -10,6 +10,10 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? c
 
     public IRegisterStore Store => store;
 
+    public ICodec<T> Codec => decoder.Codec;
+
+    public bool HasOwnCodec => codec is not null;
+
     public async Task<Versioned<T>?> ReadAsync(CancellationToken ct = default) =>
         await store.ReadAsync(key, ct: ct).ConfigureAwait(false) is { } item ? decoder.Decode(key, item.Version, item.Value) : null;
 
@@ -30,7 +34,7 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? c
         var old = options is { IsUpdate: true, Condition.Version: > 0 } && decoder.Codec is JsonCodec<T>
             ? await store.ReadAsync(key, ct: ct).ConfigureAwait(false)
             : null;
-        var bytes = EncodeUpdate(old?.Version == options.Condition.Version ? old : null, value);
+        var bytes = EncodeUpdate(old?.Version == options.Condition.Version ? old : null, value).Bytes;
         var written = await store.PutAsync(key, bytes, options with { IsUpdate = false }, ct).ConfigureAwait(false);
         return written.Happened ? new Versioned<T>(value, written.Version) : null;
     }
@@ -63,8 +67,8 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? c
     public T DecodeForUpdate(RegisterItem item) => decoder.Decode(key, item.Version, item.Value).Value;
 
     /// <summary>Returns the bytes of a value that an update has computed from the old one, with the stored JSON that it has kept.</summary>
-    public ReadOnlyMemory<byte> EncodeUpdate(RegisterItem? old, T value) =>
-        old is not null && decoder.Codec is JsonCodec<T> json ? JsonUpdate.Apply(json, old, Encode(value)) : Encode(value);
+    public EncodedValue EncodeUpdate(RegisterItem? old, T value) =>
+        decoder.Codec is JsonCodec<T> json ? JsonUpdate.Apply(json, old, Encode(value)) : new(Encode(value), Change: null);
 
     private ReadOnlyMemory<byte> Encode(T value) => decoder.Codec.Encode(value);
 }

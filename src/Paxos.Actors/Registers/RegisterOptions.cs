@@ -12,7 +12,10 @@ public readonly record struct RegisterOptions
 {
     public Condition Condition { get; init; }
 
-    /// <summary>At least 1 ms. The key is deleted after this time, not sooner. Only for a put.</summary>
+    /// <summary>
+    /// At least 1 ms. The key is deleted after this time, not sooner. With <see cref="Timeout.InfiniteTimeSpan"/>, an update keeps neither
+    /// the key's deadline nor its session. A delete takes none.
+    /// </summary>
     public TimeSpan? Ttl { get; init; }
 
     /// <summary>
@@ -39,13 +42,20 @@ public readonly record struct RegisterOptions
     /// <summary>The value comes from an update, and has passed an app's own <see cref="IRegister{T}"/> without the stored bytes.</summary>
     internal bool IsUpdate { get; init; }
 
+    /// <summary>The key loses its deadline, and has only the session that these options give.</summary>
+    internal bool IsPermanent => Ttl == Timeout.InfiniteTimeSpan;
+
     /// <summary>Returns these options for a compare-and-set. 0: the key must be absent.</summary>
-    internal RegisterOptions Replacing(ulong version) =>
-        this with { Condition = new Condition(version), KeepsLifetime = version != 0 && (Ttl is null || Session is null) };
+    internal RegisterOptions Replacing(ulong version) => this with
+    {
+        Condition = new Condition(version),
+        KeepsLifetime = version != 0 && !IsPermanent && (Ttl is null || Session is null),
+    };
 
     internal RegisterCommand.Put ToPut(string key, ReadOnlyMemory<byte> value)
     {
-        var ttlMs = Ttl is { } time ? (time < TimeSpan.FromMilliseconds(1) ? 0 : (ulong)Math.Ceiling(time.TotalMilliseconds)) : (ulong?)null;
+        ulong? ttlMs = IsPermanent || Ttl is not { } time ? null
+            : time < TimeSpan.FromMilliseconds(1) ? 0 : (ulong)Math.Ceiling(time.TotalMilliseconds);
         return new RegisterCommand.Put(key, new Value(value), Condition.Version, ttlMs)
         {
             KeepsLifetime = KeepsLifetime,
@@ -57,7 +67,7 @@ public readonly record struct RegisterOptions
 
     /// <summary>Returns a put for a transaction, whose comparisons take the place of the condition.</summary>
     internal RegisterCommand.Put ToStep(string key, ReadOnlyMemory<byte> value, bool keepsLifetime) =>
-        ToPut(key, value) with { KeepsLifetime = keepsLifetime };
+        ToPut(key, value) with { KeepsLifetime = keepsLifetime && !IsPermanent };
 
     internal RegisterCommand ToDelete(string key) => Ttl is null && Session is null
         ? new RegisterCommand.Delete(key, Condition.Version) { Versions = Condition.Versions, Fence = NotZero(FencingToken, "fencing token") }

@@ -50,7 +50,7 @@ public static class RegisterUpdates
             async Task<T> ChangeAsync(TypedTransaction transaction)
             {
                 var changed = update(await transaction.GetAsync(own).ConfigureAwait(false));
-                transaction.Set(own, changed, options);
+                transaction.Set(own, changed, options.Ttl, options.Session);
                 return changed;
             }
         }

@@ -53,6 +53,7 @@ internal sealed class TransactionCall<T>(
     {
         var result = await transact(transaction).ConfigureAwait(false);
         transaction.ThrowIfReading();
+        transaction.ThrowIfMoved();
         return result;
     }
 

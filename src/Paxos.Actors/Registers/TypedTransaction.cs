@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Paxos.Actors.Exceptions;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Registers;
 
@@ -27,19 +28,32 @@ public sealed class TypedTransaction
     /// </summary>
     /// <param name="codec">Null: the default codec of registers.</param>
     /// <exception cref="FormatException">The codec cannot decode the value.</exception>
-    public Task<T?> GetAsync<T>(string key, ICodec<T>? codec = null) => GetAsync(RegisterOf(key, codec));
+    public Task<T?> GetAsync<T>(string key, ICodec<T>? codec = null) => ReadAsync(RegisterOf(key, codec));
+
+    /// <inheritdoc cref="GetAsync{T}(string, ICodec{T})" path="/*[not(self::param)]"/>
+    /// <param name="register">Gives the key, the type and the codec. It must come from <c>Register</c> of the transaction's store.</param>
+    public Task<T?> GetAsync<T>(IRegister<T> register) => ReadAsync(Own(register));
 
     /// <summary>
-    /// Sets a value. If this run has read the key, the key keeps its deadline, its session, and the stored JSON properties that the type
-    /// lacks. If the run has not read the key, or has deleted it, the value replaces all of these.
+    /// Sets a value. If this run has read the key, the value is stored as the type of that read, and the key keeps its deadline, its
+    /// session, and the stored JSON properties that the type lacks. If the run has not read the key, or has deleted it, the value replaces
+    /// all of these.
     /// </summary>
     /// <param name="ttl">Another time to live, as in <see cref="RegisterOptions.Ttl"/>.</param>
     /// <param name="session">Another session, as in <see cref="RegisterOptions.Session"/>.</param>
-    /// <param name="codec">Null: the default codec of registers.</param>
-    /// <exception cref="ArgumentException">A stored property that the type lacks could be lost.</exception>
+    /// <param name="codec">Null: the codec of the read, or the default codec of registers.</param>
+    /// <exception cref="ArgumentException">
+    /// The type of the read cannot hold the value. Or no read gives the type, and a base type declares <typeparamref name="T"/> as derived.
+    /// Or a stored property that the type lacks could be lost.
+    /// </exception>
     /// <exception cref="InvalidOperationException">Two reads got the same value, and the key was set for one of them already.</exception>
     public void Set<T>(string key, T value, TimeSpan? ttl = null, ulong? session = null, ICodec<T>? codec = null) =>
-        Set(RegisterOf(key, codec), value, new RegisterOptions { Ttl = ttl, Session = session, FencingToken = fencingToken });
+        Write(RegisterOf(key, codec), value, new() { Ttl = ttl, Session = session, FencingToken = fencingToken }, isDeclared: false);
+
+    /// <summary>Sets a value like <see cref="Set{T}(string, T, TimeSpan?, ulong?, ICodec{T})"/>, with the type of a register.</summary>
+    /// <param name="register">Gives the key, the type and the codec. It must come from <c>Register</c> of the transaction's store.</param>
+    public void Set<T>(IRegister<T> register, T value, TimeSpan? ttl = null, ulong? session = null) =>
+        Write(Own(register), value, new() { Ttl = ttl, Session = session, FencingToken = fencingToken }, isDeclared: true);
 
     /// <summary>Deletes the key if it exists.</summary>
     public void Delete(string key)
@@ -51,10 +65,11 @@ public sealed class TypedTransaction
         {
             var entry = EntryOf(key);
             (entry.Step, entry.Written, entry.WasDeleted, entry.IsContested, entry.Readers) = (step, null, true, false, 0);
+            entry.Changes.Clear();
         }
     }
 
-    internal async Task<T?> GetAsync<T>(Register<T> register)
+    private async Task<T?> ReadAsync<T>(Register<T> register)
     {
         Task<RegisterItem?> reading;
         lock (gate)
@@ -64,6 +79,7 @@ public sealed class TypedTransaction
                 ? Task.FromResult(entry.Written)
                 : entry.Read ??= store.ReadAsync(register.Key, consistency, ct);
             entry.HasReadOwnWrite |= entry.Step is not null;
+            entry.Types.OnRead(register);
             entry.Readers++;
             readsInProgress++;
         }
@@ -81,7 +97,7 @@ public sealed class TypedTransaction
         }
     }
 
-    internal void Set<T>(Register<T> register, T value, RegisterOptions options)
+    private void Write<T>(Register<T> register, T value, RegisterOptions options, bool isDeclared)
     {
         if (value is Task)
             throw new ArgumentException($"The value for '{register.Key}' is a task. Await it, and set its result.", nameof(value));
@@ -98,12 +114,18 @@ public sealed class TypedTransaction
             }
             var old = entry.WasDeleted ? null : entry.Stored;
             var own = entry.HasReadOwnWrite ? entry.Written : null;
-            options = options with { Ttl = options.Ttl ?? own?.Ttl, Session = options.Session ?? own?.Session };
-            var bytes = register.EncodeUpdate(own ?? old, value).ToArray();
+            var (bytes, change) = entry.Types.Encode(register, value, own ?? old, isDeclared, entry.WasDeleted);
+            bytes = bytes.ToArray();
+            if (!options.IsPermanent)
+                options = options with { Ttl = options.Ttl ?? own?.Ttl, Session = options.Session ?? own?.Session };
             // The version that was read vouches for the deadline and the session too, because only a put changes them.
-            var keepsLifetime = (old?.Ttl is not null && options.Ttl is null) || (old?.Session is not null && options.Session is null);
+            var keepsLifetime = (own is null || entry.Step!.Command is RegisterCommand.Put { KeepsLifetime: true })
+                && ((old?.Ttl is not null && options.Ttl is null) || (old?.Session is not null && options.Session is null));
             entry.Step = new RegisterStep(options.ToStep(register.Key, bytes, keepsLifetime));
             entry.Written = new RegisterItem(register.Key, old?.Version ?? 0, bytes) { Ttl = options.Ttl, Session = options.Session };
+            if (own is null)
+                entry.Changes.Clear();
+            entry.Changes.Add(change);
             (entry.IsContested, entry.Readers) = (entry.Readers > 1, 0);
         }
     }
@@ -115,6 +137,18 @@ public sealed class TypedTransaction
         {
             if (readsInProgress > 0)
                 throw new InvalidOperationException("The transaction's function has returned during a read. Await all its work.");
+        }
+    }
+
+    /// <inheritdoc cref="MovedObjects.Check"/>
+    internal void ThrowIfMoved()
+    {
+        var moved = new MovedObjects();
+        lock (gate)
+        {
+            foreach (var (key, entry) in entries)
+                moved.Add(key, entry.Changes, entry.DropsStored ? entry.Types.UnknownIn(entry.Stored!) : null);
+            moved.Check();
         }
     }
 
@@ -140,6 +174,11 @@ public sealed class TypedTransaction
 
     private Register<T> RegisterOf<T>(string key, ICodec<T>? codec) => (Register<T>)store.Register(key, codec);
 
+    // An app's own register or store may map the key to another one.
+    private Register<T> Own<T>(IRegister<T> register) => register is Register<T> own && own.Store == store
+        ? own
+        : throw new ArgumentException("A transaction needs a register from Register<T>(key) of its own store.", nameof(register));
+
     private Entry EntryOf(string key)
     {
         if (hasEnded)
@@ -161,6 +200,14 @@ public sealed class TypedTransaction
 
         /// <summary>What a read returns after <see cref="Step"/>.</summary>
         public RegisterItem? Written { get; set; }
+
+        public KeyTypes Types { get; } = new();
+
+        /// <summary>The writes that have led from the stored value to <see cref="Written"/>. One without JSON is null.</summary>
+        public List<JsonChange?> Changes { get; } = [];
+
+        /// <summary>True if the run keeps nothing of the value that it has read.</summary>
+        public bool DropsStored => Stored is not null && (WasDeleted || Changes.Exists(change => change?.Before is null));
 
         public bool WasDeleted { get; set; }
 

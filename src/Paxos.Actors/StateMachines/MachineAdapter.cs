@@ -17,6 +17,10 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     private readonly ICodec<TCommand> commands;
     private readonly ICodec<TResult> results;
     private readonly ICodec<TResult> sortedResults;
+
+    // A result that cannot be encoded fails its command, so older entries need the codecs of their log rules.
+    private readonly ICodec<TResult> oldResults;
+    private readonly ICodec<TResult> oldSortedResults;
     private readonly List<(string Topic, Value Notification)> notifications = [];
 
     // The output of the current call.
@@ -33,12 +37,16 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
         StateMachine<TCommand, TResult> machine, ICodec<TCommand> commands, ICodec<TResult> results, ValueWarnings? warnings = null)
     {
         this.commands = commands;
-        var sorted = (results as JsonCodec<TResult>)?.Sorted ?? results;
-        this.results = resultsOfCall = warnings?.Watch(results) ?? results;
-        sortedResults = warnings?.Watch(sorted) ?? sorted;
+        var json = results as JsonCodec<TResult>;
+        this.results = resultsOfCall = Watched(json);
+        (sortedResults, oldResults) = (Watched(json?.Sorted), Watched(json?.OfOldResults));
+        oldSortedResults = Watched(json?.OfOldSortedResults);
+        machine.OrderState();
         Machine = machine;
         NewestVersion = (machine as IVersionedMachine<TCommand>)?.NewestVersion ?? 0;
         machine.Notified = Notify;
+
+        ICodec<TResult> Watched(JsonCodec<TResult>? variant) => variant is null ? results : warnings?.Watch(variant) ?? variant;
     }
 
     public StateMachine<TCommand, TResult> Machine { get; }
@@ -145,7 +153,8 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     private void Change<T>(in Context context, IOutput output, T argument, Action<StateMachine<TCommand, TResult>, Context, T> change)
     {
         using var call = new MachineCall(this, output);
-        resultsOfCall = context.Rules.ResultsAreSorted ? sortedResults : results;
+        resultsOfCall = context.Rules.DeclaredResultsAreEncoded ? sortedResults
+            : context.Rules.ResultsAreSorted ? oldSortedResults : oldResults;
         held = context.Rules.FailuresAreUndone && Machine.TryBeginChange(context) ? notifications : null;
         try
         {
@@ -202,6 +211,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IMachineAdapter
     {
         using var scope = new MachineScope();
         Machine.Restore(snapshot);
+        Machine.OrderState();
     }
 
     private sealed class View(Action<Stream> write) : ISnapshotView

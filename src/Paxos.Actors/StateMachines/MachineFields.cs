@@ -21,7 +21,7 @@ internal sealed class MachineFields
     private readonly Type machine;
     private readonly FieldInfo[] all;
     private readonly FieldInfo[] assignable;
-    private readonly Lazy<string?> problem;
+    private readonly Lazy<string[]> problems;
 
     private MachineFields(Type machine)
     {
@@ -33,14 +33,14 @@ internal sealed class MachineFields
         all = [.. fields];
         assignable = [.. all.Where(field => field is { IsStatic: false, IsInitOnly: false })];
         IsUndone = !machine.IsDefined(typeof(NoUndoAttribute), inherit: true);
-        problem = new(() => FindProblem(state: owner.GenericTypeArguments[0]));
+        problems = new(() => [.. FindProblems(state: owner.GenericTypeArguments[0])]);
     }
 
     /// <summary>False if the machine declares that it is never undone.</summary>
     public bool IsUndone { get; }
 
-    /// <summary>Why an undo or a restart would lose data of the machine, with the remedies. Null: it would not.</summary>
-    public string? Problem => problem.Value;
+    /// <summary>Why an undo or a restart would lose data of the machine, with the remedies.</summary>
+    public IReadOnlyList<string> Problems => problems.Value;
 
     /// <summary>The number of values that <see cref="Save"/> stores.</summary>
     public int Count => assignable.Length;
@@ -61,33 +61,35 @@ internal sealed class MachineFields
 
     private static bool IsBaseClass(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(StateMachine<,,>);
 
-    private static bool NeedsNoMark(Type type) => type.GetInterfaces().Append(type).Any(each => Services.Contains(each.FullName))
-        || (type.IsGenericType && type.GetGenericTypeDefinition().FullName == "Microsoft.Extensions.Options.IOptions`1");
+    private static bool NeedsNoMark(Type type) => type.GetInterfaces().Append(type).Any(each => Services.Contains(each.FullName));
 
-    private static (string Path, string Reason)? MutablePart(FieldInfo field) =>
-        Immutability.MutablePart(field.FieldType, Immutability.NameOf(field));
+    private static List<(string Path, string Reason)> MutableParts(FieldInfo field) =>
+        Immutability.MutableParts(field.FieldType, Immutability.NameOf(field));
 
-    private string? FindProblem(Type state)
+    private static string NoUndo(IEnumerable<(string Path, string Reason)> parts) =>
+        $"A command that throws cannot be undone, because {string.Join(", and ", parts.Select(each => $"'{each.Path}' {each.Reason}"))}. ";
+
+    private IEnumerable<string> FindProblems(Type state)
     {
         var declare = $"put [NoUndo] on {Remedy.NameOf(machine)}, and let each command throw before it changes anything.";
-        if (IsUndone && Immutability.MutablePart(state, "State") is var (path, reason))
-        {
-            return $"A command that throws cannot be undone, because '{path}' {reason}. Use records and immutable collections. "
-                + $"Or, also if the machine has data already, {declare}";
-        }
+        if (IsUndone && Immutability.MutableParts(state, "State") is [_, ..] inState)
+            yield return $"{NoUndo(inState)}Use records and immutable collections. Or, also if the machine has data already, {declare}";
         FieldInfo[] data = [.. all.Where(field => !Immutability.IsMarked(field) && !NeedsNoMark(field.FieldType))];
-        if (IsUndone && data.Select(MutablePart).OfType<(string Path, string Reason)>().ToList() is [_, ..] parts)
+        FieldInfo[] mutable = IsUndone ? Array.FindAll(data, field => MutableParts(field) is not []) : [];
+        if (mutable is not [])
         {
-            var reasons = string.Join(", and ", parts.Select(each => $"'{each.Path}' {each.Reason}"));
-            return $"A command that throws cannot be undone, because {reasons}. "
+            // The parts of a service are not the app's concern, so one of each field is enough.
+            yield return NoUndo(mutable.Select(field => MutableParts(field)[0]))
                 + "Mark a service, a cache or a constant table with [NotState], but only if it cannot make the replicas differ: instead of "
-                + "a clock, use context.TimeMs or context.WallMs. Move other data into State, with immutable types. "
-                + $"If Restore fills the member, you can instead {declare}";
+                + "a clock, use context.TimeMs or context.WallMs, and send options as a command. Move other data into State, with "
+                + $"immutable types. If Restore fills the member, you can instead {declare}";
         }
-        return OutsideSnapshots(data).Select(Immutability.NameOf).ToList() is [_, ..] lost
-            ? $"Its snapshots have only State, so a restart loses '{string.Join("', '", lost)}'. Move it into State, or mark it with "
-                + "[NotState] if no result depends on it. If it has data already, restart no node before you have read that with a query."
-            : null;
+        if (OutsideSnapshots(data).Except(mutable).Select(Immutability.NameOf).ToList() is [_, ..] lost)
+        {
+            yield return $"Its snapshots have only State, so a restart loses '{string.Join("', '", lost)}'. Move it into State, or mark it "
+                + "with [NotState] if no result depends on it. If it has data already, restart no node before you have read that with a "
+                + "query.";
+        }
     }
 
     // The code of a machine can only prevent its start. It decides no result.
@@ -103,7 +105,7 @@ internal sealed class MachineFields
         var applying = MachineCode.OfChanges(machine);
         // A getter that assigns a field keeps a cache in it.
         var hashing = new MachineCode(machine, $"get_{nameof(IHashedMachine.StateHash)}");
-        return data.Where(field => (applying.Assigns(field) || MutablePart(field) is not null)
+        return data.Where(field => (applying.Assigns(field) || MutableParts(field) is not [])
             && !restoring.Uses(field) && !hashing.Assigns(field));
     }
 }

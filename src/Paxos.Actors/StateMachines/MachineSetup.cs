@@ -31,13 +31,6 @@ internal abstract class MachineSetup(string name)
         return new($"The machine '{Name}' has the types {Types}, not {distinct}.", nameof(name));
     }
 
-    /// <summary>Returns why JSON cannot read a command or a result, with the remedy, or null.</summary>
-    public static string? CallProblem<TCommand, TResult>(ICodec<TCommand> commands, ICodec<TResult> results) =>
-        (commands as JsonCodec<TCommand>)?.UnreadableMembers.FirstOrDefault()
-        ?? (results as JsonCodec<TResult>)?.UnreadableMembers.FirstOrDefault();
-
-    public static string Refusal(string name, string problem) => $"The state machine '{name}' would lose data. {problem}";
-
     /// <summary>Creates and checks the <see cref="HostedMachine.Spare"/>. A node calls it before it writes anything.</summary>
     /// <exception cref="PaxosConfigurationException">The machine cannot run.</exception>
     public abstract IStateMachine CreateSpare();
@@ -76,7 +69,9 @@ internal sealed class MachineSetup<TCommand, TResult>(
         var spare = NewMachine();
         if (spare.NewestVersion is < 0 and var newest)
             throw new PaxosConfigurationException($"The NewestVersion of the state machine '{Name}' is {newest}, but must be 0 or more.");
-        return spare.Machine.DataProblem is { } problem ? throw new PaxosConfigurationException(Refusal(Name, problem)) : spare;
+        return MachineProblems.Refusal(Name, spare.Machine.DataProblems) is { } refusal
+            ? throw new PaxosConfigurationException(refusal)
+            : spare;
     }
 
     public override HostedMachine Host(

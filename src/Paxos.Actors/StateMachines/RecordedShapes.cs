@@ -142,7 +142,7 @@ internal sealed class RecordedShapes : IShapeRecords
     {
         own = own.Following(recorded);
         // Clients are deployed last, so they still write the computed properties that this release has removed.
-        ShapeComparison.KeepComputed(recorded?.Commands, own.Commands);
+        ShapeComparison.KeepHistory(recorded?.Commands, own.Commands);
         (release[machine], records[machine]) = (own, recorded?.AfterStart(own) ?? own);
     }
 

@@ -61,9 +61,8 @@ internal sealed class StateJson<T>
     private JsonCodec<T> With(JsonConverter[] converters, int maxDepth)
     {
         // A generated resolver lacks the types that the converters and the checks add.
-        var resolver = JsonTypeInfoResolver.Combine(own.TypeInfoResolver, new DefaultJsonTypeInfoResolver())
-            .WithAddedModifier(info => TypeModel.Classify(info, type => TypeModel.Of(own, type)));
-        var options = new JsonSerializerOptions(own) { MaxDepth = maxDepth, TypeInfoResolver = resolver };
+        var resolver = JsonTypeInfoResolver.Combine(new StableCollections(own), own.TypeInfoResolver, new DefaultJsonTypeInfoResolver());
+        var options = new JsonSerializerOptions(own) { MaxDepth = maxDepth, TypeInfoResolver = TypeModel.ClassifyingLike(own, resolver) };
         foreach (var converter in converters)
             options.Converters.Add(converter);
         return new(options) { RefusesSharing = true };

@@ -12,7 +12,8 @@ namespace Paxos.Actors.StateMachines;
 /// <remarks>
 /// The machine must be deterministic: what it does may depend only on its state, the command and the <see cref="Context"/>. So it must not
 /// use a clock (the context has the time), random numbers, a new Guid, other threads, files or static state. It must not depend on the
-/// order of a Dictionary or a HashSet of strings, which differs between processes. One thread at a time calls it, in the invariant culture.
+/// order of a Dictionary or a HashSet, which a restore can change. Nor may it depend on that of an ImmutableDictionary or ImmutableHashSet
+/// of strings that a command has created, which differs between processes. One thread at a time calls it, in the invariant culture.
 /// The nodes compare their results and notifications, and a node that differs from a majority stops serving the machine. They compare the
 /// state itself only through <see cref="IHashedMachine"/>. To change a machine that has data, see <see cref="IVersionedMachine{T}"/>.
 /// </remarks>
@@ -36,8 +37,11 @@ public abstract class StateMachine<TCommand, TResult>
     /// <inheritdoc cref="IStateMachine.Settings"/>
     internal virtual Value ReplicatedSettings { get => default; set { } }
 
-    /// <summary>Why a snapshot or an undo would not bring the state back, with the remedy. Null: nothing is known.</summary>
-    internal virtual string? DataProblem => null;
+    /// <summary>Why a snapshot or an undo would not bring the state back, with the remedies.</summary>
+    internal virtual IEnumerable<string> DataProblems => [];
+
+    /// <summary>Gives the state the order of <see cref="HashOrder.Stable"/>, after a constructor or a restore has set it.</summary>
+    internal virtual void OrderState() { }
 
     /// <summary>Remembers the state for <see cref="TryUndoChange"/>. False: only the app knows where the state is.</summary>
     internal virtual bool TryBeginChange(in Context context) => false;

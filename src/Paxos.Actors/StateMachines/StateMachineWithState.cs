@@ -9,6 +9,9 @@ namespace Paxos.Actors.StateMachines;
 /// The state and the fields need immutable types, such as records and immutable collections, so that a command that throws can be undone.
 /// Otherwise, use <see cref="NotStateAttribute"/> on the field, or <see cref="NoUndoAttribute"/> on the class.
 /// </para>
+/// <para>
+/// Each ImmutableDictionary and ImmutableHashSet of strings in the initial or restored state enumerates in the same order on all nodes.
+/// </para>
 /// <inheritdoc cref="StateMachine{TCommand,TResult}" path="/remarks/node()"/>
 /// </remarks>
 public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCommand, TResult>
@@ -29,11 +32,10 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
     protected StateMachine(TState initial, ICodec<TState>? codec = null)
     {
         this.codec = Codecs.OfMachine(codec) ?? Codecs.ForState<TState>();
-        if (this.codec is JsonCodec<TState> { TypeChange: { } change })
-            throw Changed(change);
-        _ = Encode(initial);
-        State = stateBefore = initial;
         fields = MachineFields.Of(GetType());
+        if (ChangesOf(initial) is [_, ..] changes)
+            throw MachineProblems.OfConstructor([.. changes, .. DataProblems]);
+        State = stateBefore = HashOrder.Stable.Reorder(initial);
         fieldsBefore = new object?[fields.Count];
     }
 
@@ -42,7 +44,10 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
     /// <summary>The replicated state. No other field or property of the machine is in a snapshot.</summary>
     public TState State { get; protected set; }
 
-    internal override string? DataProblem => (codec as JsonCodec<TState>)?.UnreadableMembers.FirstOrDefault() ?? fields.Problem;
+    internal sealed override IEnumerable<string> DataProblems =>
+        [.. (codec as JsonCodec<TState>)?.UnreadableMembers ?? [], .. fields.Problems];
+
+    internal override void OrderState() => State = HashOrder.Stable.Reorder(State);
 
     internal override bool TryBeginChange(in Context context)
     {
@@ -86,6 +91,22 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
         State = codec is JsonCodec<TState> json
             ? StateJson<TState>.Of(json).Decode(bytes, SnapshotRules.NeedsParameters)
             : codec.Decode(bytes);
+        OrderState();
+    }
+
+    private List<string> ChangesOf(TState initial)
+    {
+        if (codec is JsonCodec<TState> { TypeChanges: [_, ..] changes })
+            return changes.ConvertAll(change => Changed(change).Message);
+        try
+        {
+            _ = Encode(initial);
+            return [];
+        }
+        catch (ArgumentException e) when (codec is JsonCodec<TState>)
+        {
+            return [e.Message];
+        }
     }
 
     private ReadOnlyMemory<byte> Encode(TState state) =>

@@ -11,7 +11,7 @@ namespace Paxos.Actors.Users;
 /// </summary>
 internal static class UserFormat
 {
-    public static readonly JsonSerializerOptions Options = new() { Converters = { new PermissionConverter() } };
+    public static readonly JsonSerializerOptions Options = new(PlainJson.NewOptions()) { Converters = { new PermissionConverter() } };
 
     public static readonly ICodec<UserChange> Changes = new JsonCodec<UserChange>(Options);
 
@@ -20,12 +20,12 @@ internal static class UserFormat
         public override IReadOnlyList<string> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         [
             .. JsonElement.ParseValue(ref reader).EnumerateArray().Select(stored => stored.ValueKind == JsonValueKind.Object
-                ? stored.Deserialize<StoredFolder>()!.Folder
+                ? stored.Deserialize<StoredFolder>(PlainJson.Options)!.Folder
                 : Permission.OfPrefix(stored.GetString()!)),
         ];
 
         public override void Write(Utf8JsonWriter writer, IReadOnlyList<string> value, JsonSerializerOptions options) =>
-            JsonSerializer.Serialize(writer, value.Select(Stored));
+            JsonSerializer.Serialize(writer, value.Select(Stored), PlainJson.Options);
 
         private static object Stored(string permission) =>
             Permission.IsFolder(permission) ? new StoredFolder(permission) : Permission.Stem(permission).ToString();

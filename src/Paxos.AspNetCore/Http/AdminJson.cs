@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Paxos.Actors.Registers;
 
 namespace Paxos.AspNetCore.Http;
 
@@ -20,7 +21,7 @@ internal sealed partial class AdminJson : JsonSerializerContext
 {
     public static AdminJson Http { get; } = new(Plain(indented: false));
 
-    public static JsonSerializerOptions Plain(bool indented) => new()
+    public static JsonSerializerOptions Plain(bool indented) => new(PlainJson.NewOptions())
     {
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
         // This JSON is never put into HTML.

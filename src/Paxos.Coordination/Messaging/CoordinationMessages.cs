@@ -65,7 +65,7 @@ public sealed record PutEphemeral<T>(string Name, T Value, IActorRef Holder, obj
 
     internal override void Update(IHeldLock held) => ((EphemeralKey)held).Change(Encode);
 
-    private byte[] Encode() => Codecs.ForRegister(Codec).Encode(Value).ToArray();
+    private byte[] Encode() => Codecs.ForMessage(this, Name, Codec).Encode(Value).ToArray();
 }
 
 /// <summary>Ends the holder's requests with this name: it releases a lock, resigns from an election, and deletes a key.</summary>

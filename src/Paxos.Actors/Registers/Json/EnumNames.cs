@@ -11,16 +11,11 @@ internal sealed class EnumNames : JsonConverterFactory
 {
     public static readonly EnumNames Instance = new();
 
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Extended = [];
-
     /// <summary>Returns options that also read names. Without them, an app could not drop its codec in a rolling deployment.</summary>
     /// <remarks>The app's own converters come first. A generated contract may have converters that the options do not show.</remarks>
-    public static JsonSerializerOptions AddedTo(JsonSerializerOptions options) => Extended.GetValue(options, static own =>
-        own.TypeInfoResolver is not DefaultJsonTypeInfoResolver resolver ? own : new(own)
-        {
-            Converters = { Instance },
-            TypeInfoResolver = resolver.WithAddedModifier(info => TypeModel.Classify(info, union => TypeModel.Of(own, union))),
-        });
+    public static JsonSerializerOptions AddedTo(JsonSerializerOptions own) => own.TypeInfoResolver is DefaultJsonTypeInfoResolver resolver
+        ? new(own) { Converters = { Instance }, TypeInfoResolver = TypeModel.ClassifyingLike(own, resolver) }
+        : new(own);
 
     // A converter of the options would win over the enum's own.
     public override bool CanConvert(Type typeToConvert) =>

@@ -41,11 +41,11 @@ internal sealed class Immutability
     private bool IsTrusting { get; init; }
 
     /// <summary>True if nobody can change a part of such a value, so that threads and readers may share it.</summary>
-    public static bool Holds(Type type) => new Immutability().Find(type, path: "") is null;
+    public static bool Holds(Type type) => !new Immutability().Find(type, path: "").Any();
 
-    /// <summary>Returns the first unmarked part that the owner of such a value can change without a cast, or null.</summary>
-    public static (string Path, string Reason)? MutablePart(Type type, string path) =>
-        new Immutability { IsTrusting = true }.Find(type, path);
+    /// <summary>Returns the unmarked parts that the owner of such a value can change without a cast.</summary>
+    public static List<(string Path, string Reason)> MutableParts(Type type, string path) =>
+        [.. new Immutability { IsTrusting = true }.Find(type, path)];
 
     /// <summary>True if the app has declared that no result depends on the field, or on the property or the parameter behind it.</summary>
     public static bool IsMarked(FieldInfo field)
@@ -63,34 +63,34 @@ internal sealed class Immutability
     private static IEnumerable<PropertyInfo> PropertiesOf(FieldInfo field) =>
         field.DeclaringType!.GetProperties(StateMember.Declared | BindingFlags.Static).Where(each => each.Name == NameOf(field));
 
-    private (string, string)? Find(Type type, string path)
+    private IEnumerable<(string, string)> Find(Type type, string path)
     {
-        if (type.IsEnum || !seen.Add(type))
-            return null;
         if (type.HasElementType || type.IsGenericParameter || type.IsFunctionPointer || type.IsAssignableTo(typeof(Delegate)))
             return Mutable(type, path);
-        if (IsOfRuntime(type))
-            return IsFixed(type) ? First(type.GenericTypeArguments.Select(item => Find(item, $"{path}[…]"))) : Mutable(type, path);
+        if (IsOfRuntime(type) && !type.IsEnum)
+            return IsFixed(type) ? type.GenericTypeArguments.SelectMany(item => Find(item, $"{path}[…]")) : Mutable(type, path);
+        if (type.IsEnum || !seen.Add(type))
+            return [];
         // The attribute says nothing about a subtype.
         if (type.IsSealed)
-            return type.GetCustomAttribute<ImmutableObjectAttribute>() is { Immutable: true } ? null : InFields(type, path);
+            return type.GetCustomAttribute<ImmutableObjectAttribute>() is { Immutable: true } ? [] : InFields(type, path);
         // Anybody may implement an interface, unless it lists its subtypes.
         var subtypes = type.IsInterface && !type.IsDefined(typeof(JsonDerivedTypeAttribute), inherit: false) ? [] : SubtypesOf(type);
         if ((type.IsAbstract && subtypes is []) || (type.IsGenericType && !IsTrusting))
             return Mutable(type, path);
         return InFields(type, path)
-            ?? First(subtypes.Select(each => each.IsValueType ? InFields(each, path, isBoxed: true) : Find(each, path)));
+            .Union(subtypes.SelectMany(each => each.IsValueType ? InFields(each, path, isBoxed: true) : Find(each, path)));
     }
 
-    private (string, string)? InFields(Type type, string path, bool isBoxed = false)
+    private IEnumerable<(string, string)> InFields(Type type, string path, bool isBoxed = false)
     {
         // The copy of a struct has its own fields.
         var isCopied = type.IsValueType && !isBoxed;
         var fields = type.GetFields(StateMember.Declared).Where(field => !IsTrusting || !IsMarked(field));
-        return First(fields.Select(field => !isCopied && IsAssignable(field)
-                ? ($"{path}.{NameOf(field)}", "can be assigned")
-                : First(TypesOf(field).Select(each => Find(each, $"{path}.{NameOf(field)}")))))
-            ?? (type.BaseType is not { } parent || parent == typeof(object) || parent == typeof(ValueType) ? null
+        return fields.SelectMany(field => !isCopied && IsAssignable(field)
+                ? [($"{path}.{NameOf(field)}", "can be assigned")]
+                : TypesOf(field).SelectMany(each => Find(each, $"{path}.{NameOf(field)}")))
+            .Concat(type.BaseType is not { } parent || parent == typeof(object) || parent == typeof(ValueType) ? []
                 : IsOfRuntime(parent) ? Find(parent, path)
                 : InFields(parent, path));
     }
@@ -142,7 +142,5 @@ internal sealed class Immutability
     private static bool IsOfRuntime(Type type) =>
         type.Assembly.GetName().Name?.Split('.') is ["System", ..] or ["FSharp", "Core"] or ["Microsoft", "Extensions", ..];
 
-    private static (string, string) Mutable(Type type, string path) => (path, $"has the type {Remedy.NameOf(type)}");
-
-    private static (string, string)? First(IEnumerable<(string, string)?> parts) => parts.FirstOrDefault(part => part is not null);
+    private static (string, string)[] Mutable(Type type, string path) => [(path, $"has the type {Remedy.NameOf(type)}")];
 }

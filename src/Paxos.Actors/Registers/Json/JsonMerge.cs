@@ -22,17 +22,37 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
     private readonly List<string> path = ["$"];
 
     // An object that is removed in one place and added in another may have moved, and would arrive without its unknown properties.
-    private readonly Dictionary<string, string> removed = [];
+    private readonly Dictionary<string, DroppedObject> removed = [];
     private readonly List<JsonElement> added = [];
 
     // An object that seems to have changed in its place may be another one, and would get the unknown properties of its predecessor.
     private readonly List<Part> changed = [];
 
-    /// <summary>The path of the first stored property that the type lacks, that is not null, and that the result has.</summary>
-    public string? Unknown { get; private set; }
+    // The stored properties that the type lacks, that are not null, and that the result has. Each has what the type writes for its object.
+    private readonly List<(UnknownProperty Property, JsonElement Owner)> kept = [];
 
-    /// <summary>If not null, the result must not be stored. It has the path of a property that the type lacks, and the reason.</summary>
-    public string? Ambiguity { get; private set; }
+    /// <summary>The first stored property that the type lacks, that is not null, and that the result has.</summary>
+    public UnknownProperty? Unknown => kept is [var first, ..] ? first.Property : null;
+
+    /// <summary>If not null, the result must not be stored. It has a property that the type lacks, and the reason.</summary>
+    public (UnknownProperty Property, string Reason)? Ambiguity { get; private set; }
+
+    /// <summary>The objects with unknown data that the result lacks, or that may have given their place to another object.</summary>
+    public IReadOnlyCollection<DroppedObject> Dropped => removed.Values;
+
+    /// <summary>Returns the JSON without its indentation, which depends on the depth of the value.</summary>
+    public static string Compact(JsonElement value)
+    {
+        if (!Raw(value).Contains((byte)'\n'))
+            return value.GetRawText();
+        var compact = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(compact))
+            value.WriteTo(writer);
+        return Encoding.UTF8.GetString(compact.WrittenSpan);
+    }
+
+    /// <summary>Takes a value for removed.</summary>
+    public void Drop(JsonElement stored, JsonElement before, TypeModel? model) => OnRemoved(new(-1, [], "", stored, before, null, model));
 
     public ReadOnlyMemory<byte> Run(JsonElement stored, JsonElement before, JsonElement after, TypeModel? model)
     {
@@ -50,17 +70,6 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
     private static bool AreSame(JsonElement one, JsonElement other) => Raw(one).SequenceEqual(Raw(other));
 
     private static bool IsNested(JsonElement value) => value.ValueKind is JsonValueKind.Object or JsonValueKind.Array;
-
-    // The indentation of a value depends on its depth.
-    private static string Compact(JsonElement value)
-    {
-        if (!Raw(value).Contains((byte)'\n'))
-            return value.GetRawText();
-        var compact = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(compact))
-            value.WriteTo(writer);
-        return Encoding.UTF8.GetString(compact.WrittenSpan);
-    }
 
     private static OrderedDictionary<string, JsonProperty> PropertiesOf(JsonElement value)
     {
@@ -141,7 +150,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
         }
         else if (Actual(before, model) is var actual && actual != Actual(after, model))
         {
-            Doubt(UnknownIn(stored, before, model), "in a value whose type the update has changed");
+            Doubt(UnknownIn(new(-1, [], "", stored, before, null, model)), "in a value whose type the update has changed");
             Add(after);
         }
         else if (stored.ValueKind == JsonValueKind.Array)
@@ -194,7 +203,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
             {
                 if (property.Value.ValueKind != JsonValueKind.Null)
                 {
-                    Unknown ??= PathTo(part.Step);
+                    kept.Add((new(PathTo(part.Step), model?.Type), before));
                     unknown.Add(name);
                     parts.Add(part);
                 }
@@ -216,7 +225,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
                 continue;
             }
             if (hasTwin)
-                Doubt(PathTo($".{twin}"), $"and the update would store it again as {name}");
+                Doubt(new(PathTo($".{twin}"), model?.Type), $"and the update would store it again as {name}");
             parts.Add(new Part(-1, Label(property), "", default, null, property.Value, default));
         }
         Write(stored, [.. members.Select(member => member.Property.Value)], parts);
@@ -294,14 +303,23 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
 
     private void Replace(JsonElement stored, JsonElement before, JsonElement after, TypeModel? model)
     {
-        OnRemoved(new Part(-1, [], "", stored, before, null, model));
+        Drop(stored, before, model);
         Add(after);
     }
 
+    // An object inside the part may move by itself.
     private void OnRemoved(Part part)
     {
-        if (UnknownIn(part) is { } unknown)
-            removed.TryAdd(Compact(part.Before!.Value), unknown);
+        var inside = KeptIn(part);
+        OnRemoved(part.Before!.Value, inside.FirstOrDefault().Property);
+        foreach (var (property, owner) in inside)
+            OnRemoved(owner, property);
+    }
+
+    private void OnRemoved(JsonElement before, UnknownProperty? unknown)
+    {
+        if (unknown is not null && Compact(before) is var written)
+            removed.TryAdd(written, new(written, unknown));
     }
 
     private void FindOverwritten()
@@ -312,34 +330,34 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
         {
             // One value, such as a counter, often reaches the old value of its neighbor. So only a swap counts for it.
             if (part.Before!.Value.GetPropertyCount() > 1 || swapped.Contains((old, next)))
-                OnRemoved(part);
+                OnRemoved(part.Before!.Value, UnknownIn(part));
         }
         foreach (var change in changes)
-            Doubt(removed.GetValueOrDefault(change.Next), MayHaveMoved);
+            Doubt(removed.GetValueOrDefault(change.Next)?.Unknown, MayHaveMoved);
     }
 
     private void FindMoved(JsonElement value)
     {
         if (!IsNested(value))
             return;
-        Doubt(removed.GetValueOrDefault(Compact(value)), MayHaveMoved);
+        Doubt(removed.GetValueOrDefault(Compact(value))?.Unknown, MayHaveMoved);
         var inner = value.ValueKind == JsonValueKind.Array ? value.EnumerateArray() : value.EnumerateObject().Select(each => each.Value);
         foreach (var each in inner)
             FindMoved(each);
     }
 
-    private string? UnknownIn(Part part) => UnknownIn(part.Stored, part.Before!.Value, part.Model, part.Step);
+    private UnknownProperty? UnknownIn(Part part) => KeptIn(part).FirstOrDefault().Property;
 
-    private string? UnknownIn(JsonElement stored, JsonElement before, TypeModel? model, string step = "")
+    private List<(UnknownProperty Property, JsonElement Owner)> KeptIn(Part part)
     {
-        if (!IsNested(stored))
-            return null;
+        if (!IsNested(part.Stored))
+            return [];
         var unchanged = new JsonMerge(text, keepsUnwritten, isLenient);
-        unchanged.Merge(stored, before, before, model);
-        return unchanged.Unknown is { } inner ? PathTo(step) + inner[1..] : null;
+        unchanged.Merge(part.Stored, part.Before!.Value, part.Before.Value, part.Model);
+        return unchanged.kept.ConvertAll(each => (each.Property with { Path = PathTo(part.Step) + each.Property.Path[1..] }, each.Owner));
     }
 
-    private void Doubt(string? unknown, string reason) => Ambiguity ??= unknown is null ? null : $"{unknown} {reason}";
+    private void Doubt(UnknownProperty? unknown, string reason) => Ambiguity ??= unknown is null ? null : (unknown, reason);
 
     private string PathTo(string step) => string.Concat(path) + step;
 

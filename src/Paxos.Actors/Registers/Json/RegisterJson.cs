@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -9,7 +10,7 @@ namespace Paxos.Actors.Registers;
 internal static class RegisterJson
 {
     /// <summary>The options that write a value, and describe its type. They take only exact names, so every type is valid.</summary>
-    public static readonly JsonSerializerOptions Options = new()
+    public static readonly JsonSerializerOptions Options = new(PlainJson.NewOptions())
     {
         TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(info => TypeModel.Classify(info, Plain)),
         ReadCommentHandling = JsonCommentHandling.Skip,
@@ -23,12 +24,17 @@ internal static class RegisterJson
         },
     };
 
-    private static readonly JsonSerializerOptions ExactCase =
-        new(Options) { TypeInfoResolver = Options.TypeInfoResolver.WithAddedModifier(UnsetProperties.Guard) };
+    private static readonly JsonSerializerOptions ExactCase = new(Options)
+    {
+        TypeInfoResolver = Options.TypeInfoResolver.WithAddedModifier(UnsetProperties.Guard)
+            .WithAddedModifier(info => UnknownProperties.RefuseInCases(info, Plain, ignoresCase: true)),
+    };
 
     private static readonly JsonSerializerOptions AnyCase = new(ExactCase) { PropertyNameCaseInsensitive = true };
 
-    private static readonly JsonSerializerOptions PlainAnyCase = new(JsonSerializerOptions.Default) { PropertyNameCaseInsensitive = true };
+    private static readonly JsonSerializerOptions PlainAnyCase = new(PlainJson.Options) { PropertyNameCaseInsensitive = true };
+
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Reading = [];
 
     static RegisterJson()
     {
@@ -40,6 +46,15 @@ internal static class RegisterJson
 
     /// <summary>Returns the options that read this type. They write the same bytes as <see cref="Options"/>.</summary>
     public static JsonSerializerOptions OptionsOf<T>() => OptionsOf(Cache<T>.Model);
+
+    /// <summary>Returns the options that read a register for which the app has options of its own.</summary>
+    public static JsonSerializerOptions ReadingWith(JsonSerializerOptions options) => Reading.GetValue(options, static own =>
+    {
+        var reading = EnumNames.AddedTo(own);
+        reading.TypeInfoResolver = reading.TypeInfoResolver!.WithAddedModifier(
+            info => UnknownProperties.RefuseInCases(info, union => TypeModel.Of(own, union), own.PropertyNameCaseInsensitive));
+        return reading;
+    });
 
     /// <exception cref="JsonException">The text is not JSON, does not fit the type, or has more than one meaning.</exception>
     public static T Read<T>(ReadOnlyMemory<byte> bytes)
@@ -68,7 +83,7 @@ internal static class RegisterJson
     private static JsonSerializerOptions OptionsOf(TypeModel model) => model.NeedsExactCase ? ExactCase : AnyCase;
 
     private static TypeModel Plain(Type union) =>
-        TypeModel.Of(JsonSerializerOptions.Default, union) is { NeedsExactCase: true } exact ? exact : TypeModel.Of(PlainAnyCase, union);
+        TypeModel.Of(PlainJson.Options, union) is { NeedsExactCase: true } exact ? exact : TypeModel.Of(PlainAnyCase, union);
 
     // This is a property, so that an invalid type fails with the serializer's own exception.
     private static class Cache<T>

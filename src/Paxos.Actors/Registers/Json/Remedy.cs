@@ -67,6 +67,10 @@ internal static class Remedy
             ? $"JSON cannot store {path}, because it is an {type.Name}. Store its ToString(), and read that with {type.Name}.Parse."
         : null;
 
+    public static string OfCount(string path) =>
+        $"JSON changes the number of items in {path}. If the property has JsonObjectCreationHandling.Populate and an initializer with "
+        + $"items, give it an init accessor instead. {OwnCodec}";
+
     public static string OfChange(string path) => $"JSON changes {path}. {OwnCodec}";
 
     public static string NameOf(Type type) => type.Name.Split('`')[0];

@@ -33,12 +33,15 @@ internal sealed class SortedJson
     private readonly JsonSerializerOptions options;
     private Output? idle;
 
-    public SortedJson(JsonSerializerOptions own)
+    /// <param name="keepsUnions">False: a union with a DateTime fails, because our converter makes its cases ambiguous.</param>
+    public SortedJson(JsonSerializerOptions own, bool keepsUnions)
     {
         options = new(own) { NewLine = "\n", Converters = { new Instants() } };
+        if (keepsUnions)
+            options.TypeInfoResolver = TypeModel.ClassifyingLike(own, own.TypeInfoResolver!);
         // A reference must follow the object that it refers to.
         if (own.ReferenceHandler is null || own.ReferenceHandler == ReferenceHandler.IgnoreCycles)
-            options.TypeInfoResolver = own.TypeInfoResolver!.WithAddedModifier(Observe);
+            options.TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(Observe);
         options.MakeReadOnly();
     }
 

@@ -11,16 +11,17 @@ internal static class TypeCheck
     private static readonly string[] Samples = ["0", "\"0\"", "true", "[]", "{}"];
 
     /// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>
-    public static string? Loss(JsonSerializerOptions options, Type type, bool isStrict = false) =>
-        Find(options, type, "write", (model, path, _) => LossOf(model, path, isStrict)).FirstOrDefault();
+    public static List<string> Losses(JsonSerializerOptions options, Type type, bool isStrict = false) =>
+        Find(options, type, "write", (model, path, _) => LossesOf(model, path, isStrict));
 
     public static List<string> Unreadable(JsonSerializerOptions options, Type type) => Find(options, type, "read", (model, path, isNew) =>
         isNew && RemedyFor(model) is { } remedy
-            ? $"JSON cannot read {path}, because it cannot create the type {Remedy.NameOf(model.Type)}. {remedy}"
-            : null);
+            ? [$"JSON cannot read {path}, because it cannot create the type {Remedy.NameOf(model.Type)}. {remedy}"]
+            : []);
 
     // The last argument of the check is false if JSON fills an existing instance.
-    private static List<string> Find(JsonSerializerOptions options, Type root, string verb, Func<TypeModel, string, bool, string?> check)
+    private static List<string> Find(
+        JsonSerializerOptions options, Type root, string verb, Func<TypeModel, string, bool, IEnumerable<string>> check)
     {
         var seen = new HashSet<(Type, bool)>();
         return Visit(root, Remedy.NameOf(root));
@@ -30,8 +31,13 @@ internal static class TypeCheck
             try
             {
                 var model = TypeModel.Of(options, type);
-                return !seen.Add((model.Type, isNew)) ? [] : check(model, path, isNew) is { } problem ? [problem] :
+                if (!seen.Add((model.Type, isNew)))
+                    return [];
+                List<string> own = [.. check(model, path, isNew)];
+                // The app cannot mend the parts of a library's type.
+                return own is [var first, ..] && (StateMember.IsOfLibrary(type) || Remedy.OfLibraryType(type, path) is not null) ? [first] :
                 [
+                    .. own,
                     .. model.Item is { } item ? Visit(item.Type, $"{path}[…]") : [],
                     .. model.Subtypes.SelectMany(each => Visit(each.Type,
                         model.Kind == TypeKind.Union ? $"{path}(union case {Remedy.NameOf(each.Type)})" : Remedy.NameOf(each.Type))),
@@ -49,27 +55,32 @@ internal static class TypeCheck
     private static IEnumerable<StateMember> MembersOf(TypeModel model) =>
         model.IsAbstract ? [] : model.Members.Where(member => member.Json?.IsExtensionData != true);
 
-    private static string? LossOf(TypeModel model, string path, bool isStrict) => model.Kind switch
+    private static IEnumerable<string> LossesOf(TypeModel model, string path, bool isStrict) => model.Kind switch
     {
-        TypeKind.Scalar when isStrict && model.Type == typeof(object) => Remedy.OfObject(path),
-        _ when model.IsLeaf || model.Kind == TypeKind.Union => null,
-        TypeKind.Object when isStrict && Remedy.IsOpaque(model.Type) => Remedy.OfOpaque(path),
-        TypeKind.Object when Remedy.OfLibraryType(model.Type, path) is { } advice => advice,
-        TypeKind.Object when !model.Type.IsSealed && SubtypesOf(model.Type).Except(
-            model.Subtypes.Where(each => each.Id is not null || model.IsClassified).Select(each => each.Type)).FirstOrDefault() is { } lost
-            => Remedy.OfSubtype(model.Type, lost, path),
-        TypeKind.Object when model.IsAbstract => null,
+        TypeKind.Scalar when isStrict && model.Type == typeof(object) => [Remedy.OfObject(path)],
+        _ when model.IsLeaf || model.Kind == TypeKind.Union => [],
+        TypeKind.Object when isStrict && Remedy.IsOpaque(model.Type) => [Remedy.OfOpaque(path)],
+        TypeKind.Object when Remedy.OfLibraryType(model.Type, path) is { } advice => [advice],
+        TypeKind.Object when LostSubtypes(model) is [_, ..] lost => lost.Select(each => Remedy.OfSubtype(model.Type, each, path))
+            .Concat(model.Type.IsAbstract ? [] : LostMembers(model, path, isStrict)),
+        TypeKind.Object when model.IsAbstract => [],
         TypeKind.Object when model.Info is { CreateObject: null, ConstructorAttributeProvider: null } =>
-            $"JSON cannot create {path}. Give {Remedy.NameOf(model.Type)} {Remedy.OneConstructor} {Remedy.OwnCodec}",
+            [$"JSON cannot create {path}. Give {Remedy.NameOf(model.Type)} {Remedy.OneConstructor} {Remedy.OwnCodec}"],
         TypeKind.Dictionary when isStrict && !model.Of(model.Info.KeyType!).IsLeaf =>
-            $"JSON cannot write the keys of {path}. Use strings, numbers, enums or Guids as keys.",
+            [$"JSON cannot write the keys of {path}. Use strings, numbers, enums or Guids as keys."],
         not TypeKind.Object when model.Type.Name.Contains("Stack", StringComparison.Ordinal) =>
-            $"JSON reverses {path}, because it is a stack. Use a list.",
-        _ => MembersOf(model)
-            .Where(each => !each.IsRead && (IsLost(each, model.Info) || (isStrict && each.IsStored && !Immutability.Holds(each.Type))))
-            .Concat(isStrict ? StateMember.HiddenIn(model.Info) : [])
-            .Select(member => Remedy.Of(member, $"{path}.{member.Name}")).FirstOrDefault(),
+            [$"JSON reverses {path}, because it is a stack. Use a list."],
+        _ => LostMembers(model, path, isStrict),
     };
+
+    private static List<Type> LostSubtypes(TypeModel model) => model.Type.IsSealed ? [] : SubtypesOf(model.Type)
+        .Except(model.Subtypes.Where(each => each.Id is not null || model.IsClassified).Select(each => each.Type))
+        .ToList();
+
+    private static IEnumerable<string> LostMembers(TypeModel model, string path, bool isStrict) => MembersOf(model)
+        .Where(each => !each.IsRead && (IsLost(each, model.Info) || (isStrict && each.IsStored && !Immutability.Holds(each.Type))))
+        .Concat(isStrict ? StateMember.HiddenIn(model.Info) : [])
+        .Select(member => Remedy.Of(member, $"{path}.{member.Name}"));
 
     // Returns null if JSON can create the type. It asks the serializer, and lists no types.
     private static string? RemedyFor(TypeModel model) => model.Kind switch

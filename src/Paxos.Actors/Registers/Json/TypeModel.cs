@@ -116,6 +116,10 @@ internal sealed class TypeModel
             info.TypeClassifier = (ref reader) => union.Classify(reader) ?? throw new JsonException(Remedy.OfCase(union.Type));
     }
 
+    /// <summary>Returns a resolver whose unions select their cases as with the plain options.</summary>
+    public static IJsonTypeInfoResolver ClassifyingLike(JsonSerializerOptions plain, IJsonTypeInfoResolver resolver) =>
+        resolver.WithAddedModifier(info => Classify(info, union => Of(plain, union)));
+
     /// <summary>Returns the model of another type with the same options.</summary>
     public TypeModel Of(Type type) => Of(Info.Options, type, related);
 

@@ -38,7 +38,7 @@ internal static class UnsetProperties
         {
             onDeserialized?.Invoke(owner);
             if (differing.Remove(owner, out var stored) && !AreSame(get(owner), stored, member.Type))
-                throw new JsonException(Remedy.Of(member, $"{Remedy.NameOf(info.Type)}.{member.Name}"));
+                throw new LostValueException(Remedy.Of(member, $"{Remedy.NameOf(info.Type)}.{member.Name}"));
         };
     }
 
@@ -63,6 +63,9 @@ internal static class UnsetProperties
         || (own, stored) is (ICollection { Count: 0 }, ICollection { Count: 0 })
         || (stored is JsonElement text
             ? JsonElement.DeepEquals(text, JsonSerializer.SerializeToElement(own, type, RegisterJson.Options))
-                || JsonElement.DeepEquals(text, JsonSerializer.SerializeToElement(own, type))
+                || JsonElement.DeepEquals(text, JsonSerializer.SerializeToElement(own, type, PlainJson.Options))
             : JsonSerializer.Serialize(own, type, RegisterJson.Options) == JsonSerializer.Serialize(stored, type, RegisterJson.Options));
+
+    /// <summary>Names the property whose value is lost, and the remedy.</summary>
+    public sealed class LostValueException(string message) : JsonException(message);
 }

@@ -114,13 +114,14 @@ internal sealed class ValueCheck(TypeModel root, bool isStrict = false, bool ref
                 .FirstOrDefault(loss => loss is not null);
             return first is null ? null : path => first($"{path}[…]");
         }
-        if (model.Item!.Type.IsPrimitive && value is IList)
-            return null;
+        // A property that JSON populates adds the stored items to those of its initializer.
+        if (model.Item!.Type.IsPrimitive && (value, copy) is (IList own, IList other))
+            return own.Count == other.Count ? null : Remedy.OfCount;
         var (index, copies) = (0, others.Cast<object?>().ToList());
+        if (copies.Count != items.Cast<object?>().Count())
+            return Remedy.OfCount;
         foreach (var item in items)
         {
-            if (index == copies.Count)
-                return Remedy.OfChange;
             if (Compare(item, copies[index], model.Item.Type) is { } loss)
                 return path => loss($"{path}[{index}]");
             index++;

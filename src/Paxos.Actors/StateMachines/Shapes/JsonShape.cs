@@ -26,6 +26,9 @@ internal sealed record JsonShape
     /// <summary>The properties that are written, but not read. In a record, also those of earlier releases.</summary>
     public List<string>? Computed { get; set; }
 
+    /// <summary>For a case of a union: the properties that an earlier release lacks, so that older commands may lack them too.</summary>
+    public List<string>? Added { get; set; }
+
     /// <summary>True if decoding keeps unknown properties.</summary>
     public bool HasExtensionData { get; set; }
 
@@ -49,6 +52,9 @@ internal sealed record JsonShape
     public Dictionary<string, decimal?>? Respelled { get; set; }
 
     public bool IsFlags { get; set; }
+
+    /// <summary>Null unless this is a shape of the running release, and a classifier selects its <see cref="Cases"/>.</summary>
+    internal CaseCheck? Classifier { get; set; }
 
     /// <summary>True if nothing is known of the content, for example because the app has a converter for it.</summary>
     internal bool IsUnknown => IsOpaque && Scalar is null && Cases is null;

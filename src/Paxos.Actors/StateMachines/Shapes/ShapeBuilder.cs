@@ -68,6 +68,8 @@ internal sealed class ShapeBuilder(JsonSerializerOptions options)
             (shape.Discriminator, shape.Subtypes) = (polymorphism.TypeDiscriminatorPropertyName, []);
         foreach (var (name, isCase, subtype) in place == Place.Subtype ? [] : SubtypesOf(model))
             (isCase ? shape.Cases ??= [] : shape.Subtypes!)[name] = Add(subtype, shape.IsOpaque ? Place.Value : Place.Subtype);
+        if (shape.Cases is not null && info.TypeClassifier is not null)
+            shape.Classifier = new(model);
         if (shape.IsOpaque)
             return;
         shape.Properties = [];

@@ -35,15 +35,19 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
         Dictionary<string, int>? Counted(Dictionary<string, int>? types) => types?.Where(each => counts(each.Key)).ToDictionary();
     }
 
-    /// <summary>Adds the computed properties of <paramref name="before"/> to the types that have their places in the other shape.</summary>
-    public static void KeepComputed(JsonShape[]? before, JsonShape[]? after)
+    /// <summary>Tells the types of a release which properties earlier releases have computed, and which ones their cases lack.</summary>
+    public static void KeepHistory(JsonShape[]? before, JsonShape[]? after)
     {
         if (before is null || after is null)
             return;
         var comparison = new ShapeComparison(before, after, Scope.Everything);
         comparison.Compare(0, 0, "");
+        var cases = after.SelectMany(each => each.Cases?.Values.ToList() ?? []).ToHashSet();
         foreach (var (from, to) in comparison.compared.Order())
         {
+            var added = after[to].Properties?.Keys.Except(before[from].Properties?.Keys.Except(before[from].Added ?? []) ?? []) ?? [];
+            if (cases.Contains(to) && added.Union(after[to].Added ?? []).ToList() is [_, ..] all)
+                after[to].Added = all;
             if (before[from].Computed is { } names)
                 after[to].Computed = [.. names.Union(after[to].Computed ?? [])];
         }
@@ -81,15 +85,19 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
             foreach (var (name, position) in old.IsUnion ? old.Cases! : [])
                 Compare(position, to, $"{path}({name})");
             if (next.IsUnion)
-                Follow(from, Find(next.Cases, Closest(old, after, next.Cases!)), path, "type of");
+                FollowCase(from, next, Closest(old, after, next.Cases!), path, "type of");
             return;
         }
         if (old.Form != next.Form || !next.Includes(old))
             Lose($"the type of {path} changes from {old.Scalar ?? old.Form} to {next.Scalar ?? next.Form}");
         if (old.IsNullable == true && next.IsNullable == false)
             Lose($"the type of {path} is not nullable any more");
+        // A release that has changed no name classifies as before, even a case that no command could ever use.
+        var union = next.Classifier is not null && NamesOfCases(before, old).SetEquals(NamesOfCases(after, next))
+            ? next with { Classifier = null }
+            : next;
         foreach (var (name, position) in old.Cases ?? [])
-            Follow(position, Find(next.Cases, Successor(name, before, old, after, next)), $"{path}({name})", "case");
+            FollowCase(position, union, Successor(name, before, old, after, next), $"{path}({name})", "case");
         if (old.Members is not null && (next.Members is not null || scope == Scope.Everything))
             CompareMembers(old.Members.Concat(old.Respelled ?? []), next.Members ?? [], path);
         if (old.Discriminator is not null && next.Discriminator is not null && old.Discriminator != next.Discriminator)
@@ -114,6 +122,16 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
         else
             Lose($"the {kind} {path} is removed or renamed");
     }
+
+    private void FollowCase(int from, JsonShape union, string? name, string path, string kind)
+    {
+        Follow(from, Find(union.Cases, name), path, kind);
+        if (name is not null && scope == Scope.Everything && union.Classifier?.Misreads(before[from], name) == true)
+            Lose($"the JSON of {path} no longer selects the case {name} (mark a property of each new case with [JsonRequired])");
+    }
+
+    private static HashSet<string> NamesOfCases(JsonShape[] shapes, JsonShape union) =>
+        [.. (union.Cases ?? []).Select(each => string.Join('"', (shapes[each.Value].Properties ?? []).Keys.Order(StringComparer.Ordinal)))];
 
     private void Lose(string loss)
     {

@@ -31,8 +31,11 @@ internal sealed partial class DataJson : JsonSerializerContext
         new(new JsonSerializerOptions(AdminJson.Plain(indented: false)) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
 
     /// <summary>Refuses unknown and repeated fields.</summary>
-    public static DataJson Strict => field ??= new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
+    public static DataJson Strict => field ??= new(new JsonSerializerOptions(PlainJson.NewOptions())
     {
+        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+        PropertyNameCaseInsensitive = true,
+        NumberHandling = JsonNumberHandling.AllowReadingFromString,
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         AllowDuplicateProperties = false,
         AllowTrailingCommas = true,

@@ -92,4 +92,7 @@ internal readonly record struct EntryRules(ulong Number)
 
     /// <summary>An admin can end the claim of a lease's holder. Releases without these rules cannot decode that command.</summary>
     public bool ClaimsCanBeEnded => Number >= 14;
+
+    /// <summary>An app's result can be a union with a DateTime, and does not depend on the app's switches of System.Text.Json.</summary>
+    public bool DeclaredResultsAreEncoded => Number >= 15;
 }

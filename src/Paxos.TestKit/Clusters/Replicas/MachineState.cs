@@ -46,7 +46,7 @@ internal sealed class MachineState(IStateMachine adapter, object machine, HashOr
     public void Reorder()
     {
         foreach (var (field, _) in fields)
-            order.Reorder(machine, field);
+            field.SetValue(machine, order.Reorder(field.GetValue(machine)));
     }
 
     public StatePrint Read()

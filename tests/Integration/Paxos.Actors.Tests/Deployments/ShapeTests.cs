@@ -8,6 +8,8 @@ namespace Paxos.Actors.Tests.Deployments;
 /// <summary>Which changes of a type keep a release from starting.</summary>
 public sealed class ShapeTests
 {
+    private const string Misread = "no longer selects the case Noted";
+
     private static readonly JsonSerializerOptions Names = new() { Converters = { new JsonStringEnumConverter() } };
 
     private static readonly Dictionary<string, (Func<List<string>> Losses, string? Named)> Changes = new()
@@ -25,6 +27,17 @@ public sealed class ShapeTests
         ["an enum of the runtime"] = (Commands<DayOfWeek, DateTimeKind>, null),
         ["a renamed subtype with its discriminator"] = (Commands<IOne, ITwo>, null),
         ["a recursive type"] = (Commands<Tree<Status>, Tree<Appended>>, null),
+        ["an added case"] = (Commands<Classified<Deposit, Box<int>>, Classified<Deposit, Box<int>, Freeze>>, null),
+        ["an optional property of a case"] = (Commands<Classified<Deposit, Box<int>>, Classified<Noted, Box<int>>>, null),
+        ["a case that fits a recorded one"] = (Commands<Classified<Deposit, Box<int>>, Classified<Noted, Box<int>, Transfer>>, Misread),
+        ["such a case in a property"] =
+            (Commands<Box<Classified<Deposit, Box<int>>>, Box<Classified<Noted, Box<int>, Transfer>>>, "command.Value(Deposit) no longer"),
+        ["such a case beside a type that was alone"] = (Commands<Deposit, Classified<Noted, Transfer>>, Misread),
+        ["such a case with a required property"] = (Commands<Classified<Deposit, Box<int>>, Classified<Noted, Box<int>, Required>>, null),
+        ["a case beside a property that was always there"] =
+            (Commands<Classified<Noted, Box<int>>, Classified<Noted, Box<int>, Transfer>>, null),
+        ["a case that fits the commands of an earlier release"] =
+            (Commands<Classified<Deposit, Box<int>>, Classified<Noted, Box<int>>, Classified<Noted, Box<int>, Transfer>>, Misread),
         ["a removed property"] = (Commands<Larger, Box<int>>, "the property command.More is removed"),
         ["an ignored property"] = (Commands<Larger, Ignoring>, "the property command.More is removed"),
         ["a property that is only computed"] = (Commands<Larger, Computing>, "the property command.More is removed"),
@@ -142,6 +155,13 @@ public sealed class ShapeTests
         Stored(ShapeRecord.Of(0, ShapeBuilder.Of(new JsonCodec<TOld>(old)), null))
             .LossesIn(ShapeRecord.Of(0, ShapeBuilder.Of(new JsonCodec<TNew>(next)), null));
 
+    private static List<string> Commands<TFirst, TSecond, TThird>()
+    {
+        var second = ShapeRecord.Of(0, ShapeBuilder.Of(new JsonCodec<TSecond>()), null);
+        ShapeComparison.KeepHistory(ShapeBuilder.Of(new JsonCodec<TFirst>()), second.Commands);
+        return Stored(second).LossesIn(ShapeRecord.Of(0, ShapeBuilder.Of(new JsonCodec<TThird>()), null));
+    }
+
     private static List<string> States<TOld, TNew>() => States<TOld, TOld, TNew>();
 
     private static List<string> States<TFirst, TSecond, TThird>() =>
@@ -153,6 +173,22 @@ public sealed class ShapeTests
         JsonSerializer.Serialize(record, ShapeRecordFormat.Default.ShapeRecord), ShapeRecordFormat.Default.ShapeRecord)!;
 
     private union Either<TOne, TOther>(TOne, TOther);
+
+    [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
+    private union Classified<TOne, TOther>(TOne, TOther);
+
+    [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
+    private union Classified<TOne, TOther, TThird>(TOne, TOther, TThird);
+
+    private sealed record Deposit(string Account, int Amount);
+
+    private sealed record Noted(string Account, int Amount, string? Note = null);
+
+    private sealed record Transfer(string Account, int Amount, string To);
+
+    private sealed record Required(string Account, int Amount, [property: JsonRequired] string To);
+
+    private sealed record Freeze(string Reason);
 
     private sealed record Box<T>(T Value) : IOne, IKind;
 

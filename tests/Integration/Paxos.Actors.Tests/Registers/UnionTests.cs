@@ -4,6 +4,8 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Paxos.Actors.Registers;
+using Paxos.Actors.StateMachines;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Tests;
 
@@ -66,11 +68,43 @@ public sealed class UnionTests
     public void An_update_keeps_an_unknown_property_only_in_its_case()
     {
         var codec = (JsonCodec<Payment>)Codecs.ForRegister<Payment>();
-        var old = new RegisterItem("pay", 1, """{"number":"1","Bank":"b"}"""u8.ToArray());
-        string Update(Payment next) => Encoding.UTF8.GetString(JsonUpdate.Apply(codec, old, codec.Encode(next)).Span);
+        var old = new RegisterItem("pay", 1, """{"code":"a","Discount":{"Percent":5,"Bank":"b"}}"""u8.ToArray());
+        string Update(Payment next) => Encoding.UTF8.GetString(JsonUpdate.Apply(codec, old, codec.Encode(next)).Bytes.Span);
 
-        Assert.Equal("""{"number":"2","Bank":"b"}""", Update(new Card("2")));
-        Assert.Contains("$.Bank", Assert.Throws<ArgumentException>(() => Update(new Invoice([]))).Message, StringComparison.Ordinal);
+        Assert.Equal("""{"code":"b","Discount":{"Percent":5,"Bank":"b"}}""", Update(new Voucher("b", new(5))));
+        Assert.Contains("Discount.Bank", Assert.Throws<ArgumentException>(() => Update(new Invoice([]))).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"Number":"1","Reason":"unpaid"}""", false)]
+    [InlineData("""{"Reason":{"Number":[]},"Number":"1"}""", false)]
+    [InlineData("""{"Number":"1","Reason":null}""", true)]
+    [InlineData("""{"Kept":"1","Reason":"unpaid"}""", true)]
+    [InlineData("""{"Skipped":"1","Reason":"unpaid"}""", true)]
+    public void A_classified_case_with_unknown_data_is_unreadable_only_in_a_register(string json, bool isReadable)
+    {
+        var bytes = Encoding.UTF8.GetBytes($$"""{"Item":{{json}}}""");
+        JsonCodec<Box<Plan>>?[] codecs = [null, new(), new(new JsonSerializerOptions())];
+
+        Assert.All(codecs, own => Assert.Equal(
+            isReadable ? null : typeof(FormatException), Record.Exception(() => Codecs.ForRegister(own).Decode(bytes))?.GetType()));
+        Assert.NotNull(Codecs.For<Box<Plan>>().Decode(bytes).Item.Value);
+    }
+
+    [Fact]
+    public void A_union_without_a_classifier_reads_its_only_object_with_unknown_data() =>
+        Assert.Equal(new Card("1"), Codecs.ForRegister<Either<int, Card>>().Decode("""{"Number":"1","Bank":"b"}"""u8.ToArray()).Value);
+
+    [Theory]
+    [InlineData(14, ResultKind.Failed)]
+    [InlineData(15, ResultKind.Done)]
+    public void A_result_that_is_a_union_with_a_date_works_from_rules_15_on(ulong rules, object kind)
+    {
+        var (result, _) = new MachineRig<Booking>(new Rooms(), rules).Apply(1);
+
+        Assert.Equal(kind, result.Kind);
+        if (result.Kind == ResultKind.Done)
+            Assert.Equal(DateTime.UnixEpoch, Codecs.For<Booking>().Decode(result.Value.Bytes).Value);
     }
 
     [Theory]
@@ -87,7 +121,7 @@ public sealed class UnionTests
     public void The_type_of_a_state_or_a_result_is_checked_in_each_case(Type type, string? named)
     {
         var options = JsonSerializerOptions.Default;
-        var problem = TypeCheck.Loss(options, type, isStrict: true) ?? TypeCheck.Unreadable(options, type).FirstOrDefault();
+        var problem = TypeCheck.Losses(options, type, isStrict: true).Concat(TypeCheck.Unreadable(options, type)).FirstOrDefault();
 
         if (named is null)
             Assert.Null(problem);
@@ -128,6 +162,26 @@ public sealed class UnionTests
 
     [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
     private union Payment(Card, Voucher, Invoice, int, string);
+
+    [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
+    private union Plan(Card, Keeping, Skipping);
+
+    [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
+    private union Booking(DateTime, Card, Skipping);
+
+    private sealed record Keeping(string Kept)
+    {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? More { get; init; }
+    }
+
+    [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)]
+    private sealed record Skipping(string Skipped);
+
+    private sealed class Rooms() : StateMachine<int, int, Booking>(0)
+    {
+        public override Booking Apply(int command, in Context context) => DateTime.UnixEpoch;
+    }
 
     private sealed record Box<T>(T Item);
 

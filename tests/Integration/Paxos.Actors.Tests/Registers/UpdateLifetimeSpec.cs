@@ -14,13 +14,14 @@ public sealed class UpdateLifetimeSpec
     [Theory]
     [InlineData("a", "")]
     [InlineData("app", "paxos.registers.groups = 2")]
-    public Task Only_a_plain_write_replaces_the_deadline_and_the_session(string caller, string settings) => VirtualTime.RunAsync(async () =>
+    public Task An_update_keeps_the_lifetime_unless_it_gives_another(string caller, string settings) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, settings);
         IPaxos paxos = caller == "app" ? cluster.StartApp() : cluster["a"];
         var (store, register) = (paxos.Registers, paxos.Register<int>("key"));
         await using var session = await store.OpenSessionAsync(Minute);
         await using var other = await store.OpenSessionAsync(Minute);
+        var permanent = new RegisterOptions { Ttl = Timeout.InfiniteTimeSpan };
         (Func<ulong, Task> Write, int? Seconds, ulong? Session)[] writes =
         [
             (version => register.TryReplaceAsync(version, 2), 55, session.Id),
@@ -29,6 +30,17 @@ public sealed class UpdateLifetimeSpec
             (version => new CompareAndSet<int>("key", version, 2).RunAsync(paxos, default), 55, session.Id),
             (_ => register.UpdateAsync(old => old + 1, new() { Ttl = 2 * Minute }), 120, session.Id),
             (_ => register.UpdateAsync(old => old + 1, new() { Session = other.Id }), 55, other.Id),
+            (_ => register.UpdateAsync(old => old + 1, permanent), null, null),
+            (_ => register.UpdateAsync(old => old + 1, permanent with { Session = other.Id }), null, other.Id),
+            (version => register.UpdateAsync(old => old + 1, permanent with { IdempotencyKey = $"{version}" }), null, null),
+            (_ => new Decorator<int>(register).UpdateAsync(old => old + 1, permanent), null, null),
+            (version => new CompareAndSet<int>("key", version, 2) { Options = permanent }.RunAsync(paxos, default), null, null),
+            (_ => SetAsync((permanent.Ttl, null)), null, null),
+            (_ => SetAsync((permanent.Ttl, other.Id)), null, other.Id),
+            (_ => SetAsync((permanent.Ttl, null), (null, null)), null, null),
+            (_ => SetAsync((permanent.Ttl, null), (2 * Minute, null), (null, null)), 120, null),
+            (_ => SetAsync((2 * Minute, other.Id), (permanent.Ttl, null)), null, null),
+            (_ => SetAsync((2 * Minute, null), (null, null)), 120, session.Id),
             (version => register.PutAsync(2, new() { Condition = new(version) }), null, null),
             (_ => register.WriteAsync(2), null, null),
         ];
@@ -42,6 +54,15 @@ public sealed class UpdateLifetimeSpec
             var item = (await store.ReadAsync("key"))!;
             Assert.Equal(((byte)'2', seconds, owner), (item.Value.Span[0], (int?)SecondsOf(item), item.Session));
         }
+
+        Task SetAsync(params (TimeSpan? Ttl, ulong? Session)[] lifetimes) => store.TransactAsync(async tx =>
+        {
+            foreach (var (ttl, owner) in lifetimes)
+            {
+                await tx.GetAsync(register);
+                tx.Set(register, 2, ttl, owner);
+            }
+        });
     });
 
     [Fact]

@@ -94,7 +94,7 @@ public sealed class BuildConfigurationsTests
     {
         var expected = Table.Single(row => row.Name == name).Result;
 
-        Assert.All(Create(name), machine => Assert.Equal(expected is null, machine.DataProblem is not null));
+        Assert.All(Create(name), machine => Assert.Equal(expected is null, machine.DataProblems.Any()));
         if (expected is not null)
             Assert.Equal($"{expected}", Assert.Single(Create(name).Select(machine => Run(machine, rules: 14)).Distinct()).Result);
     }

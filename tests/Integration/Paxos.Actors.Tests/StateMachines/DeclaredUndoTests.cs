@@ -30,7 +30,7 @@ public sealed class DeclaredUndoTests
     [InlineData(typeof(Maybe<string>))]
     [InlineData(typeof(WithCache))]
     [InlineData(typeof(Box<Bits>))]
-    public void An_immutable_type_has_no_mutable_part(Type type) => Assert.Null(Immutability.MutablePart(type, "x"));
+    public void An_immutable_type_has_no_mutable_part(Type type) => Assert.Empty(Immutability.MutableParts(type, "x"));
 
     [Theory]
     [InlineData(typeof(Dictionary<string, int>), "x has the type Dictionary")]
@@ -53,7 +53,7 @@ public sealed class DeclaredUndoTests
     [InlineData(typeof(IMovingShape), "x.X can be assigned")]
     public void A_mutable_part_is_named(Type type, string expected)
     {
-        var (path, reason) = Immutability.MutablePart(type, "x")!.Value;
+        var (path, reason) = Immutability.MutableParts(type, "x")[0];
 
         Assert.Equal(expected, $"{path} {reason}");
     }
@@ -209,8 +209,6 @@ public sealed class DeclaredUndoTests
         public ILogger<Marked>? Logger { get; init; }
 
         public ILoggingAdapter? AkkaLogger { get; init; }
-
-        public IOptions<List<int>>? Options { get; init; }
 
         [NotState]
         public Dictionary<int, int> Prices { get; } = [];

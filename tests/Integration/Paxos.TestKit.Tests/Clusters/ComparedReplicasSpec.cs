@@ -37,6 +37,8 @@ public sealed class ComparedReplicasSpec
 
     [Theory]
     [InlineData("sorts its seats")]
+    [InlineData("gives out the first seat of a set in its initial state")]
+    [InlineData("stores the first key of a dictionary in its initial state")]
     [InlineData("lists its seats in a class that a restore replaces")]
     [InlineData("writes its own number into its snapshots")]
     public Task Snapshots_and_caches_may_differ_between_replicas(string machine) => VirtualTime.RunAsync(Once, () => UseAsync(machine));
@@ -132,6 +134,8 @@ public sealed class ComparedReplicasSpec
                 : State.Free.Min(StringComparer.Ordinal)!;
             var added = kind == "stores its own number" ? own : command;
             State = State with { Free = State.Free.Remove(seat), Rows = State.Rows.Remove(seat), Sum = State.Sum + added, Cache = own };
+            if (command == 1 && !kind.Contains("initial"))
+                State = State with { Free = [.. State.Free], Rows = State.Rows.ToImmutableDictionary(row => row.Key, row => row.Value) };
             if (kind.StartsWith("lists", StringComparison.Ordinal))
                 State = State with { Order = kind.Contains("of a set") ? State.Free.ToList() : new ArraySegment<string>([seat]) };
             return kind.StartsWith("answers", StringComparison.Ordinal) ? own

@@ -107,15 +107,17 @@ public sealed class UnreadableValuesSpec
     [Theory]
     [InlineData("a")]
     [InlineData("app")]
-    public Task A_typed_range_reports_an_unreadable_key_and_goes_on_after_it(string process) => RunAsync(process, async app =>
+    public Task A_typed_range_throws_for_an_unreadable_key_or_skips_it_on_request(string process) => RunAsync(process, async app =>
     {
         var revision = await app.WriteAsync("c=3 b=x a=1 d=4");
 
-        var first = await app.Paxos.Registers.RangeAsync<int>("p/", limit: 2);
+        var failure = await Assert.ThrowsAsync<FormatException>(() => app.Paxos.Registers.RangeAsync<int>("p/"));
+        var first = await app.Paxos.Registers.RangeAsync<int>("p/", limit: 2, skipUnreadable: true);
         var rest = await app.Paxos.Registers.RangeAsync<int>("p/", first.Next);
 
         Assert.Equal(["p/a=1", "p/c=3", "p/d=4"], first.Items.Concat(rest.Items).Select(each => $"{each.Key}={each.Value.Value}"));
         Assert.Equal((revision, revision, null), (rest.Revision, rest.Items["p/d"].Version, rest.Next));
+        Assert.Contains("'p/b'", failure.Message, StringComparison.Ordinal);
         Assert.IsType<FormatException>(first.Unreadable["p/b"]);
         Assert.Empty(rest.Unreadable);
         Assert.Contains("'p/b' is unreadable", Assert.Single(app.Errors), StringComparison.Ordinal);
