@@ -5,7 +5,6 @@ using Paxos.Actors.Log;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Users;
 using Paxos.Protocol;
-using Paxos.Protocol.Leases;
 using Paxos.Protocol.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 

@@ -161,6 +161,7 @@ internal sealed class ReceptionistActor(
             box?.Close();
             boxes[caller] = box = new ReplyBox(Self, caller, calls.Caller, node.Settings.Buffers.Replies.NewPart(), counts)
             {
+                // A client that names no size gets only its refusal.
                 MaxBytes = calls.MaxReplyBytes == 0 ? maxReplyBytes : Math.Min(calls.MaxReplyBytes, maxReplyBytes),
             };
         }

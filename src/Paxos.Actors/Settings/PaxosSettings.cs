@@ -135,9 +135,9 @@ public sealed class PaxosSettings
         var rules = (ulong)read.Number(setting, 0, (int)LogRules.Newest);
         return rules >= LogRules.Oldest ? rules : throw read.Wrong(
             setting,
-            $"is {rules}, but this release runs only log rules {LogRules.Oldest} or newer. Remove the setting on all nodes, or "
-            + $"set {LogRules.Oldest} to keep a way back to {LogRules.OldestRelease}. Older releases can then no longer open the data, "
-            + "so take a backup first");
+            $"is {rules}, but this release runs only log rules {LogRules.Oldest} or newer. Take a backup. Remove the setting on all nodes, "
+            + $"or set {LogRules.Oldest} to keep a way back to {LogRules.OldestRelease}. If the cluster is running, first restart each "
+            + $"node with {LogRules.OldestRelease} and that change. Older releases can then no longer open the data");
     }
 
     // Each caller gets a Config of its own, because Akka refuses a Config as its own fallback.

@@ -1,6 +1,5 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
-using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 

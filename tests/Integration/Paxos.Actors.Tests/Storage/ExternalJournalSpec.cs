@@ -1,10 +1,7 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Storage;
-using Paxos.Actors.Wire;
 using Paxos.Postgres;
-using Paxos.Protocol;
-using Paxos.Protocol.Membership;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;

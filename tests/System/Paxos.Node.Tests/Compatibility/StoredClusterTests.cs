@@ -1,3 +1,4 @@
+using Paxos.Actors;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
@@ -133,6 +134,34 @@ public sealed class StoredClusterTests : IDisposable
     public Task The_outvoted_state_of_a_further_release_is_kept_too(string release, string stage) =>
         The_outvoted_state_of_a_release_is_kept_aside_and_can_be_read(release, stage);
 
+    [Theory]
+    [MemberData(nameof(StoredDataTests.Backups), MemberType = typeof(StoredDataTests))]
+    [MemberData(nameof(StoredDataTests.NightlyBackups), MemberType = typeof(StoredDataTests))]
+    [Trait("Tier", "nightly")]
+    public Task A_backup_of_a_release_opens_on_three_nodes_and_takes_writes(string fixture) => VirtualTime.RunAsync(async () =>
+    {
+        var backup = Path.Combine(Releases.Folder, fixture);
+        var recorded = File.ReadAllLines(Path.ChangeExtension(backup, "txt"));
+        ISampleData[] kinds = [new SampleRegisters(), new SampleDecisions(), new SampleMachine()];
+        var setup = kinds.Aggregate(PaxosSetup.Empty, (sum, kind) => kind.Add(sum));
+        await using var cluster = SimulatedCluster.Create(nodes: 3, $"paxos.protocol = {Path.GetFileName(fixture).Split('.')[0]}", setup);
+        await RestoreAsync(cluster, backup);
+        await cluster.CrashAsync("a");
+        await cluster.ReadyAsync(except: "a");
+
+        foreach (var kind in kinds)
+        {
+            foreach (var stage in (string[])[SampleApp.InSnapshot, SampleApp.InJournal])
+            {
+                var found = await kind.ReadAsync(cluster["b"], stage);
+                var start = $"{found[0].Split(' ')[0]} {stage}";
+                Assert.Equal(recorded.Where(line => line.StartsWith(start, StringComparison.Ordinal)), found);
+            }
+            await kind.WriteAsync(cluster["c"], "later");
+            Assert.Contains("later", (await kind.ReadAsync(cluster["b"], "later"))[0]);
+        }
+    });
+
     // These are the steps of "A state that was kept aside" in docs/operations/troubleshooting.md.
     private async Task<string[]> ReadKeptStateAsync(SimulatedCluster cluster, string kept)
     {
@@ -158,6 +187,20 @@ public sealed class StoredClusterTests : IDisposable
         foreach (var node in cluster.Names)
             Folders.Copy(Path.Combine(folder, node), cluster.DirectoryOf(node));
         return cluster;
+    }
+
+    internal static async Task RestoreAsync(SimulatedCluster cluster, string backup)
+    {
+        await cluster.RestoreAsync(backup, "a", new RestoreOptions { Grace = TimeSpan.Zero });
+        await cluster.Start("a").ReadyAsync();
+        foreach (var node in (string[])["b", "c"])
+        {
+            cluster.Start(node, "paxos { bootstrap = off, join = on }");
+            // The members must have heard the node before they can add it.
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+            await cluster["a"].Members.AddAsync(node);
+        }
+        await cluster.ReadyAsync();
     }
 
     internal static Task StartAllAsync(SimulatedCluster cluster)

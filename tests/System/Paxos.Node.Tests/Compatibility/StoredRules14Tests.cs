@@ -43,15 +43,7 @@ public sealed class StoredRules14Tests : IAsyncLifetime, IDisposable
     public Task The_backup_opens_whole_on_three_nodes_and_takes_writes() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = SimulatedCluster.Create(nodes: 3, Settings, Setup);
-        await cluster.RestoreAsync(Path.Combine(Copies, Backup), "a", new RestoreOptions { Grace = TimeSpan.Zero });
-        await cluster.Start("a").ReadyAsync();
-        foreach (var node in (string[])["b", "c"])
-        {
-            cluster.Start(node, "paxos { bootstrap = off, join = on }");
-            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
-            await cluster["a"].Members.AddAsync(node);
-        }
-        await cluster.ReadyAsync();
+        await StoredClusterTests.RestoreAsync(cluster, Path.Combine(Copies, Backup));
 
         await Assert.ThrowsAsync<AlreadyAppliedException>(() => AddAsync(cluster["c"], $"{SampleApp.InJournal}/won"));
         // A restore ends the places in the queues.
