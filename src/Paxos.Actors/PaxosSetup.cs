@@ -145,7 +145,7 @@ public sealed class PaxosSetup : Setup
         problems = [.. problems, .. MachineProblems.OfResults(results), .. MachineProblems.OfCalls(commands, results)];
         if (MachineProblems.Refusal(name, problems) is { } refusal)
             throw new ArgumentException(refusal, nameof(create));
-        var machine = new MachineSetup<TCommand, TResult>(name, create, commands, Codecs.ForResults(results, name));
+        var machine = new MachineSetup<TCommand, TResult>(name, create, commands, Codecs.ForResults(results));
         return new PaxosSetup(this) { Machines = Machines.Add(machine) };
     }
 }

@@ -8,9 +8,6 @@ namespace Paxos.Actors.Registers;
 /// <summary>The default codecs: UTF-8 for strings, bytes as they are, and JSON for all other types.</summary>
 internal static class Codecs
 {
-    public const string ResultsMustAgree =
-        "If the machine has data already, read docs/operations/upgrade.md first, because all nodes must encode results alike.";
-
     public static ICodec<T> For<T>() => (ICodec<T>)(typeof(T) switch
     {
         var type when type == typeof(string) => new Text(),
@@ -27,8 +24,8 @@ internal static class Codecs
     /// <exception cref="ArgumentException">The message has no codec, and a base type declares its type as derived.</exception>
     public static ICodec<T> ForMessage<T>(object message, string key, ICodec<T>? own)
     {
-        if (own is null && DerivedTypes.BaseOf<T>() is not null)
-            DerivedTypes.Refuse<T>(key, Remedy.NameOf(message.GetType()));
+        if (own is null)
+            DerivedTypes.Refuse<T>(key, message.GetType().Name);
         return ForRegister(own);
     }
 
@@ -40,17 +37,9 @@ internal static class Codecs
             "A state machine cannot use the codec of registers, because a later release of Paxos may read more with it. To store the names "
             + "of enums, pass a JsonCodec whose options have a JsonStringEnumConverter.");
 
-    /// <summary>
-    /// Returns the codec for the results and notifications of a state machine. They arise when the command is written already, so their type
-    /// is checked now.
-    /// </summary>
-    /// <exception cref="ArgumentException">JSON would lose a part of such a value.</exception>
-    public static ICodec<T> ForResults<T>(ICodec<T>? results, string machine) => (OfMachine(results) ?? For<T>()) switch
+    /// <summary>Returns the codec for results and notifications. Their command is written already, so it refuses no value.</summary>
+    public static ICodec<T> ForResults<T>(ICodec<T>? results) => (OfMachine(results) ?? For<T>()) switch
     {
-        JsonCodec<T> { TypeProblems: [var problem, ..] } =>
-            throw new ArgumentException(
-                $"The results and notifications of machine '{machine}' would lose data in JSON serialization. {problem} {ResultsMustAgree}",
-                nameof(results)),
         JsonCodec<T> json => json.Unchecked(),
         var other => other,
     };

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Text.Json.Serialization;
 using Paxos.Remoting;
 
@@ -7,7 +6,7 @@ namespace Paxos.Actors.Registers;
 /// <summary>Finds the types whose JSON has a discriminator only if they are written as their base type.</summary>
 internal static class DerivedTypes
 {
-    /// <summary>Returns the base type that declares the type, or the items of this collection, as derived. Null: there is none.</summary>
+    /// <summary>Returns the base type that declares the type, or one of its type arguments, as derived. Null: there is none.</summary>
     public static Type? BaseOf<T>() => Cache<T>.Found?.Base;
 
     /// <summary>Refuses a type that stands beside a value, if the register's readers would need its base type.</summary>
@@ -20,8 +19,13 @@ internal static class DerivedTypes
         var (own, name) = (Remedy.NameOf(derived), Remedy.NameOf(declaring));
         throw new ArgumentException(
             $"The value for '{UntrustedText.Printable(key, JsonUpdate.MaxCharacters)}' would be stored as {own}, which a read of {name} "
-            + $"does not recognize. Name the key's type, with {name} instead of {own}, as in {call}<{name}>. If the key only ever holds "
-            + $"{own}, pass the codec RegisterCodec.For of its type.");
+            + $"does not recognize. Name the key's type, as in {call.Split('`')[0]}<{Spell(typeof(T))}>. If the key only ever holds {own}, "
+            + "pass the codec RegisterCodec.For of its type.");
+
+        string Spell(Type type) => type == derived ? name
+            : type.IsArray ? $"{Spell(type.GetElementType()!)}[]"
+            : type.IsGenericType ? $"{Remedy.NameOf(type)}<{string.Join(", ", type.GenericTypeArguments.Select(Spell))}>"
+            : type.Name;
     }
 
     private static (Type Derived, Type Base)? Find(Type type)
@@ -32,8 +36,8 @@ internal static class DerivedTypes
             bases.Add(each);
         if (bases.FindLast(each => Declares(each, type)) is { } declaring)
             return (type, declaring);
-        Type[] items = type.IsArray ? [type.GetElementType()!] : type.IsAssignableTo(typeof(IEnumerable)) ? type.GenericTypeArguments : [];
-        return items.Select(Find).FirstOrDefault(found => found is not null);
+        Type[] inferred = type.IsArray ? [type.GetElementType()!] : type.GenericTypeArguments;
+        return inferred.Select(Find).FirstOrDefault(found => found is not null);
     }
 
     private static bool Declares(Type candidate, Type derived) =>

@@ -58,11 +58,11 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <summary>Like <see cref="Unchecked"/>, but writes the same bytes in every process.</summary>
     internal JsonCodec<T> Sorted => field ??= new(options) { IsChecked = false, Sorting = new(options, keepsUnions: true) };
 
-    /// <summary>Like <see cref="Unchecked"/>, but fails for the results that fail below log rules 15.</summary>
+    /// <summary>Encodes results for log rules below 14, including the failures that the switches of the app cause.</summary>
     internal JsonCodec<T> OfOldResults =>
         field ??= new(options == PlainJson.Options ? JsonSerializerOptions.Default : options) { IsChecked = false };
 
-    /// <summary>Like <see cref="Sorted"/>, but fails for the results that fail under log rules 14.</summary>
+    /// <summary>Encodes results for log rules 14, including their failures.</summary>
     internal JsonCodec<T> OfOldSortedResults =>
         field ??= new(OfOldResults.options) { IsChecked = false, Sorting = new(OfOldResults.options, keepsUnions: false) };
 

@@ -83,12 +83,13 @@ internal static class JsonUpdate
     }
 
     /// <param name="reason">Follows the path of the property in the message.</param>
-    public static ArgumentException Refuse(string key, UnknownProperty unknown, string reason) => new(
+    /// <param name="isMove">True if another key is involved, so that a plain write is no remedy.</param>
+    public static ArgumentException Refuse(string key, UnknownProperty unknown, string reason, bool isMove = false) => new(
         $"The register '{UntrustedText.Printable(key, MaxCharacters)}' was not updated. "
         + (unknown.Owner is { } owner ? $"The type {Remedy.NameOf(owner)}" : "Its type")
         + $" lacks the stored property {UntrustedText.Printable(unknown.Path, MaxCharacters)}{reason}. Add the property or "
         + "[JsonExtensionData] to the type that should have it. To drop the property, give that type "
-        + "[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)], or use TryReplaceAsync.");
+        + $"[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)]{(isMove ? "" : ", or use TryReplaceAsync")}.");
 
     private static JsonDocumentOptions SyntaxOf<T>(JsonCodec<T> codec) =>
         new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = codec.Options.MaxDepth };

@@ -33,7 +33,7 @@ internal sealed class KeyTypes
             $"The transaction has read '{UntrustedText.Printable(asked.Key, JsonUpdate.MaxCharacters)}' as {Remedy.NameOf(read.Type)}, "
             + $"which cannot hold this {Remedy.NameOf(typeof(T))}. Convert the value. To give the key another type, call Delete before "
             + "Set.",
-            nameof(value)))[0];
+            nameof(value)))[^1];
     }
 
     /// <summary>Returns the objects in the stored value that have data which the type of a read lacks.</summary>

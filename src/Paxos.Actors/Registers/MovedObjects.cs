@@ -38,7 +38,7 @@ internal sealed class MovedObjects
                 if (write is null ? source == target : ReferenceEquals(write, change))
                     continue;
                 var key = UntrustedText.Printable(target, JsonUpdate.MaxCharacters);
-                throw JsonUpdate.Refuse(source, unknown, $" in a value that the transaction may have moved to '{key}'");
+                throw JsonUpdate.Refuse(source, unknown, $" in a value that the transaction may have moved to '{key}'", isMove: true);
             }
         }
     }

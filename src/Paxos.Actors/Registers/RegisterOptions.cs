@@ -14,7 +14,7 @@ public readonly record struct RegisterOptions
 
     /// <summary>
     /// At least 1 ms. The key is deleted after this time, not sooner. With <see cref="Timeout.InfiniteTimeSpan"/>, an update keeps neither
-    /// the key's deadline nor its session. A delete takes none.
+    /// the key's deadline nor its session. A delete must not have a time to live.
     /// </summary>
     public TimeSpan? Ttl { get; init; }
 

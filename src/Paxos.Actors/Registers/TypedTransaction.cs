@@ -116,10 +116,12 @@ public sealed class TypedTransaction
             var own = entry.HasReadOwnWrite ? entry.Written : null;
             var (bytes, change) = entry.Types.Encode(register, value, own ?? old, isDeclared, entry.WasDeleted);
             bytes = bytes.ToArray();
+            // A key that the run has read keeps its lifetime, also the one that an earlier Set has given it.
+            var last = entry.Read is null ? own : entry.Written;
             if (!options.IsPermanent)
-                options = options with { Ttl = options.Ttl ?? own?.Ttl, Session = options.Session ?? own?.Session };
+                options = options with { Ttl = options.Ttl ?? last?.Ttl, Session = options.Session ?? last?.Session };
             // The version that was read vouches for the deadline and the session too, because only a put changes them.
-            var keepsLifetime = (own is null || entry.Step!.Command is RegisterCommand.Put { KeepsLifetime: true })
+            var keepsLifetime = (last is null || entry.Step!.Command is RegisterCommand.Put { KeepsLifetime: true })
                 && ((old?.Ttl is not null && options.Ttl is null) || (old?.Session is not null && options.Session is null));
             entry.Step = new RegisterStep(options.ToStep(register.Key, bytes, keepsLifetime));
             entry.Written = new RegisterItem(register.Key, old?.Version ?? 0, bytes) { Ttl = options.Ttl, Session = options.Session };

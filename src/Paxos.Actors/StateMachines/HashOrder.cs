@@ -9,7 +9,7 @@ using Paxos.Actors.Registers;
 
 namespace Paxos.Actors.StateMachines;
 
-/// <summary>A comparer of strings whose hashes follow from a seed. It gives itself to the immutable hash collections in a value.</summary>
+/// <summary>A comparer of strings whose hashes follow from a seed. It can install itself in the immutable collections of a value.</summary>
 /// <remarks>
 /// Those collections enumerate in the order of the hashes, and pass their comparer on to their changed copies. A Dictionary or a HashSet
 /// needs none, because its order follows from its changes. The test kit gives each replica another seed, as a process of its own would.
@@ -28,6 +28,9 @@ internal sealed class HashOrder(long seed) : IEqualityComparer<string>
     private static readonly MethodInfo OfList = typeof(HashOrder).GetMethod(nameof(InList), Static)!;
     private static readonly MethodInfo Clone = typeof(object).GetMethod(nameof(MemberwiseClone), StateMember.Declared)!;
     private static readonly ConcurrentDictionary<Type, Walk?> Walks = [];
+
+    // These types of .NET offer no way to replace an item, so the walk goes through their fields.
+    private static readonly string[] Wrappers = ["ReadOnlyCollection", "ReadOnlyDictionary", "ImmutableQueue", "ImmutableStack"];
 
     // Each of these returns a copy with the comparer, or null if the value needs no change.
     private delegate object? Walk(HashOrder order, object value, HashSet<object> open);
@@ -56,9 +59,11 @@ internal sealed class HashOrder(long seed) : IEqualityComparer<string>
             return OfDictionary.MakeGenericMethod(dictionary.GenericTypeArguments).CreateDelegate<Walk>();
         if (interfaces.FirstOrDefault(each => each.Name == typeof(IImmutableList<>).Name) is { } list)
             return OfList.MakeGenericMethod(list.GenericTypeArguments).CreateDelegate<Walk>();
-        if (type.IsAssignableTo(typeof(IList)) || type.IsAssignableTo(typeof(IDictionary)))
+        // The list of a collection expression is read-only too.
+        var isWrapper = type.IsAssignableTo(typeof(ITuple)) || type.IsAssignableTo(typeof(IUnion))
+            || Wrappers.Contains(Remedy.NameOf(type)) || type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
+        if (!isWrapper && (type.IsAssignableTo(typeof(IList)) || type.IsAssignableTo(typeof(IDictionary))))
             return (order, value, open) => order.ChangesAnyObject ? order.InPlace(value, open) : null;
-        var isWrapper = type.IsAssignableTo(typeof(ITuple)) || type.IsAssignableTo(typeof(IUnion));
         FieldInfo[] fields = [.. isWrapper ? type.GetFields(StateMember.Declared) : StateMember.DataFields(type)];
         var isMutable = !type.IsValueType && !Array.TrueForAll(fields, each => each.IsInitOnly);
         var isRecord = !isMutable && type.GetMethod("<Clone>$", StateMember.Declared) is not null;

@@ -7,6 +7,9 @@ internal static class MachineProblems
 {
     private const string DataKey = "Problems";
 
+    private const string ResultsMustAgree =
+        "If the machine has data already, read docs/operations/upgrade.md first, because all nodes must encode results alike.";
+
     /// <summary>Returns the exception with which a machine's constructor refuses its state.</summary>
     public static ArgumentException OfConstructor(string[] problems) => new(Join(problems)) { Data = { [DataKey] = problems } };
 
@@ -30,7 +33,7 @@ internal static class MachineProblems
 
     /// <summary>Returns why JSON would change a result or a notification.</summary>
     public static IEnumerable<string> OfResults<T>(ICodec<T> results) => results is JsonCodec<T> json
-        ? json.TypeProblems.Select(loss => $"{loss} {Codecs.ResultsMustAgree}").Concat(json.TypeChanges.Except(json.TypeProblems))
+        ? json.TypeProblems.Select(loss => $"{loss} {ResultsMustAgree}").Concat(json.TypeChanges.Except(json.TypeProblems))
         : [];
 
     /// <summary>Returns the message that refuses a machine, or null if there is no problem.</summary>

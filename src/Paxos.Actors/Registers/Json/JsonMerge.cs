@@ -51,7 +51,7 @@ internal sealed class JsonMerge(ReadOnlyMemory<byte> text, bool keepsUnwritten, 
         return Encoding.UTF8.GetString(compact.WrittenSpan);
     }
 
-    /// <summary>Takes a value for removed.</summary>
+    /// <summary>Records a value as removed.</summary>
     public void Drop(JsonElement stored, JsonElement before, TypeModel? model) => OnRemoved(new(-1, [], "", stored, before, null, model));
 
     public ReadOnlyMemory<byte> Run(JsonElement stored, JsonElement before, JsonElement after, TypeModel? model)

@@ -94,7 +94,7 @@ internal static class TypeCheck
             "Use strings, numbers, enums or Guids as its keys.",
         TypeKind.Scalar when Read("0", model) is NotSupportedException => Remedy.OwnCodec,
         _ when model.Kind != TypeKind.Object || model.Info.CreateObject is not null => null,
-        _ when model.Type.IsAbstract => "Declare its subtypes with [JsonDerivedType].",
+        _ when model.Type.IsAbstract => "Declare its subtypes with [JsonDerivedType], each with a discriminator.",
         _ when model.Info.ConstructorAttributeProvider is ConstructorInfo constructor => constructor.GetParameters()
             .Where(parameter => !model.Info.Properties.Any(property => property.AssociatedParameter?.Position == parameter.Position))
             .Select(unbound => $"Give its constructor's parameter '{unbound.Name}' the name and the type of a property.").FirstOrDefault(),

@@ -17,7 +17,8 @@ internal sealed class CaseCheck(TypeModel union)
             .Any(mark => mark is JsonUnionAttribute { TypeClassifier: var type } && type == typeof(JsonUnionTypeStructuralClassifier));
 
     /// <summary>Returns true if JSON of the recorded case would not be read as the case with this name.</summary>
-    public bool Misreads(JsonShape recorded, string name)
+    /// <param name="mayOmit">True: also tries the JSON without the properties that the serializer may omit.</param>
+    public bool Misreads(JsonShape recorded, string name, bool mayOmit)
     {
         var model = union.Of(ShapeBuilder.SubtypesOf(union).First(each => each.Name == name).Type);
         if (recorded.Properties is null || model.Kind != TypeKind.Object)
@@ -27,8 +28,8 @@ internal sealed class CaseCheck(TypeModel union)
             return false;
         // Fewer names fit more cases.
         var all = recorded.Properties.Keys.Union(recorded.Computed ?? []).ToList();
-        var always = all.Except(model.Properties.Where(MayBeOmitted).Select(each => each.Name)).Except(recorded.Added ?? []);
-        return !Selects(model, all) || !Selects(model, always);
+        var omitted = model.Properties.Where(each => mayOmit && MayBeOmitted(each)).Select(each => each.Name);
+        return !Selects(model, all) || !Selects(model, all.Except(omitted).Except(recorded.Added ?? []));
     }
 
     private static bool MayBeOmitted(JsonPropertyInfo property) => !property.IsRequired && (property.ShouldSerialize is not null

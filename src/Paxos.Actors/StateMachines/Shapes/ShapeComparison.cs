@@ -51,6 +51,15 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
             if (before[from].Computed is { } names)
                 after[to].Computed = [.. names.Union(after[to].Computed ?? [])];
         }
+        // The release has passed its check, so no log has the older commands of a case that it would misread.
+        foreach (var union in after.Where(each => each.Classifier is not null))
+        {
+            foreach (var (name, position) in union.Cases!)
+            {
+                if (union.Classifier!.Misreads(after[position], name, mayOmit: false))
+                    after[position].Added = null;
+            }
+        }
     }
 
     /// <summary>Returns the name of the case of <paramref name="next"/> that takes the place of a case of <paramref name="old"/>.</summary>
@@ -85,19 +94,15 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
             foreach (var (name, position) in old.IsUnion ? old.Cases! : [])
                 Compare(position, to, $"{path}({name})");
             if (next.IsUnion)
-                FollowCase(from, next, Closest(old, after, next.Cases!), path, "type of");
+                FollowCase(from, old, next, Closest(old, after, next.Cases!), path, "type of");
             return;
         }
         if (old.Form != next.Form || !next.Includes(old))
             Lose($"the type of {path} changes from {old.Scalar ?? old.Form} to {next.Scalar ?? next.Form}");
         if (old.IsNullable == true && next.IsNullable == false)
             Lose($"the type of {path} is not nullable any more");
-        // A release that has changed no name classifies as before, even a case that no command could ever use.
-        var union = next.Classifier is not null && NamesOfCases(before, old).SetEquals(NamesOfCases(after, next))
-            ? next with { Classifier = null }
-            : next;
         foreach (var (name, position) in old.Cases ?? [])
-            FollowCase(position, union, Successor(name, before, old, after, next), $"{path}({name})", "case");
+            FollowCase(position, old, next, Successor(name, before, old, after, next), $"{path}({name})", "case");
         if (old.Members is not null && (next.Members is not null || scope == Scope.Everything))
             CompareMembers(old.Members.Concat(old.Respelled ?? []), next.Members ?? [], path);
         if (old.Discriminator is not null && next.Discriminator is not null && old.Discriminator != next.Discriminator)
@@ -123,10 +128,13 @@ internal sealed class ShapeComparison(JsonShape[] before, JsonShape[] after, Sha
             Lose($"the {kind} {path} is removed or renamed");
     }
 
-    private void FollowCase(int from, JsonShape union, string? name, string path, string kind)
+    private void FollowCase(int from, JsonShape old, JsonShape next, string? name, string path, string kind)
     {
-        Follow(from, Find(union.Cases, name), path, kind);
-        if (name is not null && scope == Scope.Everything && union.Classifier?.Misreads(before[from], name) == true)
+        Follow(from, Find(next.Cases, name), path, kind);
+        if (name is null || scope != Scope.Everything || next.Classifier is not { } classifier)
+            return;
+        // If no name has changed, the recorded release has refused each command that an omitted property makes ambiguous.
+        if (classifier.Misreads(before[from], name, mayOmit: !NamesOfCases(before, old).SetEquals(NamesOfCases(after, next))))
             Lose($"the JSON of {path} no longer selects the case {name} (mark a property of each new case with [JsonRequired])");
     }
 

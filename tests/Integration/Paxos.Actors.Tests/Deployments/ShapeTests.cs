@@ -38,6 +38,10 @@ public sealed class ShapeTests
             (Commands<Classified<Noted, Box<int>>, Classified<Noted, Box<int>, Transfer>>, null),
         ["a case that fits the commands of an earlier release"] =
             (Commands<Classified<Deposit, Box<int>>, Classified<Noted, Box<int>>, Classified<Noted, Box<int>, Transfer>>, Misread),
+        ["a property that is no longer required"] = (
+            Commands<Classified<Deposit, Box<int>>, Classified<Noted, Box<int>, Required>, Classified<Noted, Box<int>, Transfer>>, Misread),
+        ["a restart after such a case, if no command had the older one"] = (
+            Commands<Classified<Deposit, Box<int>>, Classified<Noted, Box<int>, Transfer>, Classified<Noted, Box<int>, Transfer>>, null),
         ["a removed property"] = (Commands<Larger, Box<int>>, "the property command.More is removed"),
         ["an ignored property"] = (Commands<Larger, Ignoring>, "the property command.More is removed"),
         ["a property that is only computed"] = (Commands<Larger, Computing>, "the property command.More is removed"),

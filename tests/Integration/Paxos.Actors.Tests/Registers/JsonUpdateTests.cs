@@ -93,7 +93,8 @@ public sealed class JsonUpdateTests
     {
         codec = (JsonCodec<T>)Codecs.ForRegister(codec);
         var old = new RegisterItem("key", 1, Encoding.UTF8.GetBytes(stored.Replace('\'', '"')));
-        return Encoding.UTF8.GetString(JsonUpdate.Apply(codec, old, codec.Encode(update(codec.Decode(old.Value)))).Bytes.Span).Replace('"', '\'');
+        var merged = JsonUpdate.Apply(codec, old, codec.Encode(update(codec.Decode(old.Value))));
+        return Encoding.UTF8.GetString(merged.Bytes.Span).Replace('"', '\'');
     }
 
     private sealed record Item(int N = 0);

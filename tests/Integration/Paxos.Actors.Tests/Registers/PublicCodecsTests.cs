@@ -42,7 +42,7 @@ public sealed class PublicCodecsTests
         foreach (var codec in (ICodec<Job>[])[Codecs.For<Job>(), new JsonCodec<Job>(), new Wrapper()])
         {
             var machine = new Echo();
-            var adapter = new MachineAdapter<Job, Job>(machine, codec, Codecs.ForResults(codec, "echo"));
+            var adapter = new MachineAdapter<Job, Job>(machine, codec, Codecs.ForResults(codec));
             var command = new Value(Bytes(text));
 
             Assert.Equal(expected is null, adapter.Refuse(command) is not null);

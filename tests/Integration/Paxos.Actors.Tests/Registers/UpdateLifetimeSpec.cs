@@ -57,11 +57,9 @@ public sealed class UpdateLifetimeSpec
 
         Task SetAsync(params (TimeSpan? Ttl, ulong? Session)[] lifetimes) => store.TransactAsync(async tx =>
         {
+            await tx.GetAsync(register);
             foreach (var (ttl, owner) in lifetimes)
-            {
-                await tx.GetAsync(register);
                 tx.Set(register, 2, ttl, owner);
-            }
         });
     });
 

@@ -11,7 +11,7 @@ internal sealed class MachineRig<TResult>
 {
     public MachineRig(StateMachine<int, TResult> machine, ulong rules, ICodec<TResult>? results = null)
     {
-        var adapter = new MachineAdapter<int, TResult>(machine, Codecs.For<int>(), Codecs.ForResults(results, "m"));
+        var adapter = new MachineAdapter<int, TResult>(machine, Codecs.For<int>(), Codecs.ForResults(results));
         Replica = new Replica(adapter, LogSettings.Default);
         Apply(new Command.UseRules(rules));
     }
