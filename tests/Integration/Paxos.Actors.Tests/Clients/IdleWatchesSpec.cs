@@ -178,7 +178,9 @@ public sealed class IdleWatchesSpec
         async Task<Proto.Reply> AskAsync(ulong caller, Proto.Call call)
         {
             var lineage = FormationFormat.ToProto(cluster["a"].Logs.Membership.Lineage);
-            receptionist.Tell(new Calls(new() { Caller = caller, Cluster = "paxos", Lineage = lineage, Items = { call } }), probe.Ref);
+            Proto.Calls calls = new() { Caller = caller, Cluster = "paxos", Lineage = lineage, MaxReplyBytes = uint.MaxValue };
+            calls.Items.Add(call);
+            receptionist.Tell(new Calls(calls), probe.Ref);
             return (await probe.ExpectMsgAsync<Replies>()).Content.Items[0];
         }
     });
