@@ -61,6 +61,10 @@ public sealed class ApiDurationSpec
                 Assert.Matches("(?i)timeout|ttl|time to live", Assert.IsAssignableFrom<ArgumentException>(refusal).Message);
                 Assert.Equal(before, Chosen());
             }
+            else if (value == Timeout.InfiniteTimeSpan)
+            {
+                Assert.Null((await paxos.Registers.ReadAsync("key"))!.Ttl);
+            }
             else
             {
                 var remaining = (await paxos.Registers.ReadAsync("key"))!.Ttl!.Value;

@@ -140,7 +140,7 @@ public sealed class LockHttpTests(RealNode node) : IClassFixture<RealNode>, IAsy
     [Theory]
     [Trait("Tier", "ci")]
     [InlineData("paxos.leases = off", 2, "this cluster has no locks. Remove the setting paxos.leases = off", "because paxos.leases is off")]
-    [InlineData("paxos.leases = on, paxos.log.newest-rules = 14", 0, "", "token 1")]
+    [InlineData("paxos.leases = on, paxos.log.newest-rules = 14", 0, "", "has no holder")]
     public async Task Locks_and_their_ending_need_the_leases_but_no_new_rules(string settings, int code, string ofLock, string ofEnd)
     {
         await using var cluster = await PaxosCluster.StartAsync(nodes: 1, settings);
