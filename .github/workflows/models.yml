@@ -6,12 +6,14 @@ on:
     branches: [main]
     paths:
       - src/Paxos.Protocol/**
-      - src/Paxos.Verification/**
+      - src/Paxos.Scenarios/**
+      - tests/Verification/**
       - tests/Unit/Paxos.Verification.Tests/ModelChecking/**
   pull_request:
     paths:
       - src/Paxos.Protocol/**
-      - src/Paxos.Verification/**
+      - src/Paxos.Scenarios/**
+      - tests/Verification/**
       - tests/Unit/Paxos.Verification.Tests/ModelChecking/**
 
 permissions:

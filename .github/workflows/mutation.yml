@@ -6,7 +6,8 @@ on:
     - cron: "17 5 * * *"
   pull_request:
     paths:
-      - src/Paxos.Verification/**
+      - src/Paxos.Scenarios/**
+      - tests/Verification/**
       - tests/Mutation/**
   workflow_dispatch:
 

@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 [assembly: InternalsVisibleTo("Paxos.AspNetCore")]
 [assembly: InternalsVisibleTo("Paxos.Coordination")]
 [assembly: InternalsVisibleTo("Paxos.Coordination.Tests")]
+[assembly: InternalsVisibleTo("Paxos.Scenarios")]
 [assembly: InternalsVisibleTo("Paxos.TestKit")]
 [assembly: InternalsVisibleTo("Paxos.Verification")]
 [assembly: InternalsVisibleTo("Paxos.ZooKeeper")]

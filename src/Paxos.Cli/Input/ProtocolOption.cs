@@ -1,6 +1,6 @@
 using Paxos.Actors.Settings;
 
-namespace Paxos.Node.Cli;
+namespace Paxos.Cli.Input;
 
 /// <summary>The option <c>--protocol</c></summary>
 internal static class ProtocolOption

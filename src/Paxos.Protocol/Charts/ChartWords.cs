@@ -1,8 +1,7 @@
 using System.Text;
-using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Protocol.Charts;
 
 internal static class ChartWords
 {

@@ -1,7 +1,6 @@
-using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Protocol.Charts;
 
 /// <summary>What charts call the messages, events and entries of a replicated log.</summary>
 internal static class LogWords

@@ -1,8 +1,7 @@
-using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Protocol.Charts;
 
 /// <summary>Short texts for the messages and events of Multi-Paxos. Null: there is no shorter text.</summary>
 internal static class MultiPaxosWords

@@ -1,7 +1,6 @@
-using Paxos.Protocol;
 using Paxos.Protocol.Raft;
 
-namespace Paxos.TestKit.Charts;
+namespace Paxos.Protocol.Charts;
 
 /// <summary>Short texts for Raft's messages and events. Null: there is no shorter text.</summary>
 internal static class RaftWords

@@ -1,4 +1,4 @@
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>The rules that must hold in every state of a run.</summary>
 internal enum Invariant

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>A store as one commit has left it.</summary>
 /// <param name="Rows">One item for each position. That of a range, or of a deleted row, is <see cref="Gap"/>.</param>

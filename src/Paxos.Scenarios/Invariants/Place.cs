@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>One role on one node.</summary>
 internal readonly record struct Place(NodeId Node, Role Role)

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>Writes the course of a run: the numbered steps, and one line for each turn.</summary>
 internal static class CourseText

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Membership;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>Plays a scenario of empty founders, and checks that no two of them take part in different clusters.</summary>
 internal sealed class FoundingRunner : ScenarioRunner, IStage

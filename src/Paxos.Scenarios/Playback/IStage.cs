@@ -1,7 +1,7 @@
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>The environment of the roles in a scenario.</summary>
 internal interface IStage

@@ -1,9 +1,9 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Charts;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Charts;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 internal sealed class LogExpectations(LogScene scene)
 {

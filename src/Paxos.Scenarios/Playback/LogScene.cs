@@ -1,9 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Verification.Invariants;
-using Paxos.Verification.Simulation;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>The nodes of a replicated log in a scenario, with their network and the invariants.</summary>
 internal sealed class LogScene : IStage

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>
 /// A mistake in a log protocol, and the recorded run of a scenario with it. The protocol does not have the mistake. A test adds it to a copy

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>The built-in scenario files, which teach the protocol.</summary>
 internal static class ScenarioLibrary

@@ -1,6 +1,6 @@
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>The result of a scenario.</summary>
 /// <param name="End">A line for each node, and the messages that are still in flight.</param>

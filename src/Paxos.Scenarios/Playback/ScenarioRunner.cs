@@ -1,7 +1,7 @@
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>
 /// Plays a scenario on the real roles. A step without an effect is an error, so that a scenario cannot test a fault that never happened.

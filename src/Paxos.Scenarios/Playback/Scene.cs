@@ -1,7 +1,7 @@
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>The roles, the network and the invariants of a scenario about one decision.</summary>
 internal sealed class Scene : IStage

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>One line of the course: what a role did, or what happened to a message.</summary>
 internal sealed record Turn(Cause Cause, IReadOnlyList<Outcome> Outcomes);

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
-using Paxos.TestKit.Charts;
+using Paxos.Protocol.Charts;
 
 namespace Paxos.TestKit.Runtime;
 

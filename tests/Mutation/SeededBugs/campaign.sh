@@ -27,14 +27,14 @@ filter='FullyQualifiedName~The_actors_as_they_are_compile'
 for start in "${@:-}"; do filter+="|(FullyQualifiedName~A_mistake_for_the_campaign${start:+&DisplayName~$start})"; done
 PAXOS_ACTORS_BUGS=$work dotnet test tests/Unit/Paxos.Verification.Tests --no-build --filter "$filter" >"$work/log" 2>&1 \
   || { cat "$work/log"; fail "The assemblies with the seeded bugs did not compile."; }
-cp -R src/Paxos.Node/bin/Debug/net11.0 "$work/paxos" || fail "The CLI is not built."
+cp -R tests/Verification/bin/Debug/net11.0 "$work/paxos" || fail "The campaign is not built."
 
 # Sets "violation" to the line of the lowest seed that fails, if there is one. Fails and sets "problem" if the campaign gives no verdict.
 campaign() { # BUG SEED RUNS
   local status
   # The assemblies without a bug are optimized, and they remove the previous bug.
   { cp "$work"/right/Paxos.{Protocol,Actors,Coordination}.dll "$work/paxos/" && cp "$work/$1"/Paxos.*.dll "$work/paxos/" \
-    && timeout --foreground "$hang" "$work/paxos/paxos" torture --whole-nodes --seed "$2" --runs "$3"; } >"$work/log" 2>&1
+    && timeout --foreground "$hang" "$work/paxos/Paxos.Verification" torture --whole-nodes --seed "$2" --runs "$3"; } >"$work/log" 2>&1
   status=$?
   violation=$(grep -m 1 '^seed ' "$work/log")
   [ "$status" -le 1 ] && grep -q ' runs, seeds ' "$work/log" && return

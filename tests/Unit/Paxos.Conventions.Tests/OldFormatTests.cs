@@ -11,11 +11,11 @@ public sealed class OldFormatTests
     // It decodes the configurations in old entries.
     private const string Configuration = "Paxos.Protocol/Configuration.cs";
 
-    // The simulators write old data, in order to test the migrations and the replay.
+    // The scenarios write old data, in order to test the migrations and the replay.
     private static readonly Dictionary<string, string> Code = Directory
         .EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)
         .Select(file => (Name: Path.GetRelativePath(Path.Combine(Repository.Root, "src"), file).Replace('\\', '/'), File: file))
-        .Where(each => !each.Name.Split('/').Any(part => part is "bin" or "obj" or "Paxos.Verification"))
+        .Where(each => !each.Name.Split('/').Any(part => part is "bin" or "obj" or "Paxos.Scenarios"))
         .ToDictionary(each => each.Name, each => Regex.Replace(File.ReadAllText(each.File), "//.*", ""));
 
     /// <summary>Each row has a sign of an old format, code that shows it, and the folders and files that may have it.</summary>

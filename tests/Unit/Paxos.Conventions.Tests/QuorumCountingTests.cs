@@ -13,7 +13,7 @@ public sealed class QuorumCountingTests
     private static readonly List<(string Name, string Text)> Code = [..
         from file in Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)
         let parts = Path.GetRelativePath(Repository.Root, file).Split(Path.DirectorySeparatorChar)
-        where !parts.Any(part => part is "bin" or "obj" or "Samples" or "Paxos.Verification" or "Paxos.TestKit")
+        where !parts.Any(part => part is "bin" or "obj" or "Samples" or "Paxos.Scenarios" or "Paxos.TestKit")
         select (parts[^1], Regex.Replace(File.ReadAllText(file), "//.*", ""))];
 
     /// <summary>Each row has a sign of counting, code that shows it, and the files besides Quorum.cs that have it.</summary>

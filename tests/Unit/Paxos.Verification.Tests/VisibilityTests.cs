@@ -1,9 +1,12 @@
+using Paxos.Scenarios.Playback;
 using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests;
 
 public sealed class VisibilityTests
 {
-    [Fact]
-    public void The_assembly_has_no_public_type() => Assert.Empty(typeof(LogSimulation).Assembly.GetExportedTypes());
+    [Theory]
+    [InlineData(typeof(LogSimulation))]
+    [InlineData(typeof(Scenario))]
+    public void The_assembly_has_no_public_type(Type inside) => Assert.Empty(inside.Assembly.GetExportedTypes());
 }

@@ -1,8 +1,8 @@
 using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
+using Paxos.Scenarios.Invariants;
 using Paxos.TestKit.Runtime;
-using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

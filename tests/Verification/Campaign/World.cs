@@ -1,5 +1,5 @@
+using Paxos.Scenarios.Invariants;
 using Paxos.TestKit.Runtime;
-using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

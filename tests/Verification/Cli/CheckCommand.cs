@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors.Settings;
+using Paxos.Cli.Input;
+using Paxos.Cli.Primitives;
+using Paxos.Cli.Terminals;
 using Paxos.Verification.ModelChecking;
 
-namespace Paxos.Node.Cli;
+namespace Paxos.Verification.Cli;
 
-/// <summary><c>paxos check</c></summary>
+/// <summary>The command <c>check</c></summary>
 internal static class CheckCommand
 {
     public static Command Create()

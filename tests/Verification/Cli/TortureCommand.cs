@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors.Settings;
+using Paxos.Cli.Input;
+using Paxos.Cli.Primitives;
+using Paxos.Cli.Terminals;
 using Paxos.Verification.Simulation;
 
-namespace Paxos.Node.Cli;
+namespace Paxos.Verification.Cli;
 
-/// <summary><c>paxos torture</c></summary>
+/// <summary>The command <c>torture</c></summary>
 internal static class TortureCommand
 {
     public static Command Create()
@@ -69,7 +72,7 @@ internal static class TortureCommand
         var path = Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"torture-{storm.Seed}.json"));
         await File.WriteAllTextAsync(path, smallest.Write(), CancellationToken.None);
         await output.WriteLineAsync($"{smallest.Options.Faults!.Count} of {storm.Faults.Count} faults are enough to break {smallest.Breaks}: {smallest.What}");
-        await output.WriteLineAsync($"To replay this storm step by step: paxos torture --replay {path}");
+        await output.WriteLineAsync($"To replay this storm step by step: {VerificationProgram.Launch} torture --replay {path}");
         return ExitCode.Refused;
     }
 
@@ -107,7 +110,7 @@ internal static class TortureCommand
         }
         catch (FormatException e)
         {
-            throw new UsageException($"--replay: {file} is not a file that 'paxos torture' wrote: {e.Message}");
+            throw new UsageException($"--replay: {file} is not a file that 'torture' wrote: {e.Message}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,13 +1,16 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Paxos.Actors.Storage;
+using Paxos.Cli.Input;
+using Paxos.Cli.Primitives;
+using Paxos.Cli.Terminals;
 using Paxos.TestKit.Runtime;
 using Paxos.Verification.Campaign;
 using static System.FormattableString;
 
-namespace Paxos.Node.Cli;
+namespace Paxos.Verification.Cli;
 
-/// <summary><c>paxos torture --whole-nodes</c></summary>
+/// <summary>The command <c>torture --whole-nodes</c></summary>
 internal sealed class WholeNodesTorture
 {
     private const int DefaultRuns = 200;
@@ -78,6 +81,6 @@ internal sealed class WholeNodesTorture
         var reason = failure is ViolationException or SimulationException ? failure.Message : failure.ToString();
         return $"\n{run.Report}\n"
             + Invariant($"seed {run.Seed} ({failed.Plan}), at {run.Elapsed.TotalSeconds:0.0000} s: {reason}\n")
-            + Invariant($"To see all its events: paxos torture --whole-nodes --seed {run.Seed} --events{(protocol is null ? "" : $" --protocol {protocol}")}");
+            + Invariant($"To see all its events: {VerificationProgram.Launch} torture --whole-nodes --seed {run.Seed} --events{(protocol is null ? "" : $" --protocol {protocol}")}");
     }
 }

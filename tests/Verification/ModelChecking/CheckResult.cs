@@ -1,5 +1,5 @@
 using System.Globalization;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.ModelChecking;
 

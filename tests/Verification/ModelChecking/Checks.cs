@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.ModelChecking;
 

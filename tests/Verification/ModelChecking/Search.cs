@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.ModelChecking;
 

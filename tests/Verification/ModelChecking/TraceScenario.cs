@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Paxos.Protocol.SingleDecree;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.ModelChecking;
 

@@ -2,7 +2,8 @@ using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Membership;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Verification.Simulation;
 

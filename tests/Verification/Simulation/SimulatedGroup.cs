@@ -1,6 +1,7 @@
 using System.Globalization;
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Verification.Simulation;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Simulation;
 

@@ -1,4 +1,4 @@
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 namespace Paxos.Verification.Simulation;
 
 /// <summary>The result of a simulation. The same seed and options give the same result.</summary>

@@ -25,8 +25,6 @@ internal static class CommandLine
         DoctorCommand.Create(),
         JournalCommand.Create(),
         ScenarioCommand.Create(),
-        CheckCommand.Create(),
-        TortureCommand.Create(),
         BenchCommand.Create(),
         ZooKeeperCommand.Create(),
         CompletionCommand.Create(Program),

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Paxos.Actors.Settings;
-using Paxos.Verification.Rendering;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Rendering;
 using Command = System.CommandLine.Command;
 
 namespace Paxos.Node.Cli;

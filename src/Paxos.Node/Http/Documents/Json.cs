@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Paxos.Verification.Rendering;
+using Paxos.Scenarios.Rendering;
 using Paxos.ZooKeeper.Apache;
 
 namespace Paxos.Node.Http;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Paxos.Actors.Settings;
-using Paxos.Verification.Rendering;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Rendering;
 
 namespace Paxos.Node.Http;
 

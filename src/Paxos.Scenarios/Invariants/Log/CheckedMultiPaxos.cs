@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.MultiPaxos;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>
 /// Checks that no acceptor breaks its promise, and knows which messages of Multi-Paxos the exhaustive check may leave out.

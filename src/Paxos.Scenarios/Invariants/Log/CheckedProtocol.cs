@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>
 /// What the exhaustive check must know about a log protocol: which facts its messages and events stand for, the invariants that only this

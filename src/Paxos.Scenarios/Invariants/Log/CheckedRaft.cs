@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Raft;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>
 /// Reports Raft to the exhaustive check in the words of Multi-Paxos. A term is a ballot without a node. The leader of a term proposes its

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <param name="Vote">The candidate that has the server's vote in this term. Default: none.</param>
 /// <param name="Log">The term of each entry, from slot 1 on.</param>

@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>
 /// Watches the messages and journals of one log. It checks the invariants that only one protocol has, and tells <see cref="LogInvariants"/>

@@ -1,4 +1,4 @@
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>The invariants of a replicated log. They must hold in every state that a run can reach.</summary>
 internal enum LogInvariant

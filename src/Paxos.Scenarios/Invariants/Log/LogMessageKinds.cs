@@ -2,7 +2,7 @@ using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>What a scenario must know about the messages of a replicated log.</summary>
 internal static class LogMessageKinds

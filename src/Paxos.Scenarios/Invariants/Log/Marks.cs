@@ -1,4 +1,4 @@
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>Counts rare events. If an event never happens in a campaign, the campaign has not tested it.</summary>
 internal sealed class Marks

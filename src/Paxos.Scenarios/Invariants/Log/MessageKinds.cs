@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>What a scenario must know about messages. The names and receivers are those of single-decree Paxos.</summary>
 internal static class MessageKinds

@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>Checks promises and ballots, and counts the quorums of Multi-Paxos.</summary>
 internal sealed class MultiPaxosWitness(LogInvariants invariants, Marks marks) : IWitness

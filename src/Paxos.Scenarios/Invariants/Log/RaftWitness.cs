@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Raft;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>
 /// Checks the properties of Raft (extended paper, figure 3), and finds out what is committed. For that, it keeps a copy of each log in

@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <inheritdoc/>
 internal sealed class TestedMultiPaxos : TestedProtocol

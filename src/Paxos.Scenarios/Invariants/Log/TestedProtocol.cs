@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Verification.Invariants;
+namespace Paxos.Scenarios.Invariants;
 
 /// <summary>
 /// A log protocol, with what the simulator, scenarios and the exhaustive check must know about it. To test another protocol, add it

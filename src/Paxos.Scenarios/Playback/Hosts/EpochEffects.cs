@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>Connects the <see cref="Epochs"/> of a node to its only acceptor, for the scenarios and the model checker.</summary>
 internal static class EpochEffects

@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Membership;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>Hosts the <see cref="Formation"/> of one data directory in a scenario. Its writes are durable at once.</summary>
 internal sealed class FounderHost(Member self, Configuration founders, IStage stage) : RoleHost(new Place(self.Id, Role.Acceptor), stage)

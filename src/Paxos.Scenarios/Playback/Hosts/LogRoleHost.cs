@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>Hosts a role of a replicated log in a scenario.</summary>
 internal sealed class LogRoleHost(Place place, NodeHost node, LogScene scene, Func<ILogRole> create) : RoleHost(place, scene)

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>
 /// Hosts the acceptor and the <see cref="Epochs"/> of a node whose voters change. Both write to one journal, so an answer waits for all

@@ -3,10 +3,10 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Membership;
 using Paxos.Protocol.Registers;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>
 /// A node of a replicated log in a scenario. Messages between its roles arrive at once, and the course does not show them.

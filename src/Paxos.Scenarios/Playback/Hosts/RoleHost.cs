@@ -1,8 +1,8 @@
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>Hosts a role in a scenario, with its journal and its timers, and records what the role does.</summary>
 internal abstract class RoleHost(Place place, IStage stage) : IHost

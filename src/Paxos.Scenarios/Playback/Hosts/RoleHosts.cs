@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 internal abstract class DecreeHost(Place place, Scene scene) : RoleHost(place, scene)
 {

@@ -2,7 +2,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Timer = Paxos.Protocol.Timer;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>The client of a node in a scenario.</summary>
 /// <param name="boot">The number of the node's process. Each process has its own session.</param>

@@ -1,8 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Verification.Simulation;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>The snapshots of a node in a scenario. They are written at once.</summary>
 /// <param name="written">Called with the slot and the size of each snapshot of this node.</param>

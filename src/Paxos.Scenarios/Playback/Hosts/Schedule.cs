@@ -1,4 +1,4 @@
-namespace Paxos.Verification.Simulation;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>Runs actions in virtual time. Actions with the same time run in the order of scheduling.</summary>
 internal sealed class Schedule

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Verification.Simulation;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>Keeps the newest two snapshots of a log, so that none disappears while another node fetches it.</summary>
 internal sealed class SimulatedSnapshots

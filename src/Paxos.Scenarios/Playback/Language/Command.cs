@@ -1,7 +1,7 @@
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>A line of a scenario file.</summary>
 /// <param name="Line">Counted from 1.</param>

@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 internal sealed class DecreeLanguage(Configuration configuration, Vocabulary words) : ILanguage
 {

@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 internal sealed class LogLanguage(Vocabulary words, bool hasTerms) : ILanguage
 {

@@ -3,9 +3,9 @@ using System.Text.RegularExpressions;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Membership;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <param name="protocol">The protocol of a log, whatever the file says. Null: the one in the file.</param>
 internal sealed partial class ScenarioParser(string fileName, TestedProtocol? protocol)

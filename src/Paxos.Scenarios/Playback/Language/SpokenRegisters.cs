@@ -4,7 +4,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>The register store with readable commands, such as <c>color=blue</c> and <c>delete color</c>.</summary>
 internal sealed partial class SpokenRegisters : IStateMachine

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
-namespace Paxos.Verification.Scenarios;
+namespace Paxos.Scenarios.Playback;
 
 /// <summary>The commands that all scenarios share.</summary>
 /// <param name="roles">The roles of a voter.</param>

@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
-using Paxos.Verification.Invariants;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>
 /// A run of a scenario as a series of pictures. The real protocol has run, and all texts are ready. So a page can show the run without

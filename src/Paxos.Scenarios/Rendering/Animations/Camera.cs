@@ -1,10 +1,10 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Charts;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Charts;
-using Paxos.Verification.Invariants;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>Makes a frame of each moment of a run.</summary>
 internal sealed class Camera(Scenario scenario)

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>Explains one decision.</summary>
 internal sealed class DecreeNarrator(Configuration configuration) : Narrator

@@ -1,6 +1,6 @@
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>Explains the founding of a cluster.</summary>
 internal sealed class FoundingNarrator : Narrator

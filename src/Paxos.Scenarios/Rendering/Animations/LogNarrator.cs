@@ -1,9 +1,9 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Charts;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Charts;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>Explains what every log protocol has: clients, leaders, and entries that are applied.</summary>
 internal abstract class LogNarrator : Narrator

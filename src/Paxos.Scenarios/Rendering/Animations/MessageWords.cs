@@ -1,12 +1,12 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Charts;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.Protocol.Raft;
-using Paxos.TestKit.Charts;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Decree = Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>What an animation writes on a message.</summary>
 internal static class MessageWords

@@ -1,8 +1,8 @@
 using Paxos.Protocol;
-using Paxos.TestKit.Charts;
-using Paxos.Verification.Scenarios;
+using Paxos.Protocol.Charts;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>A sentence about a node. If several nodes do the same, they share a sentence.</summary>
 /// <param name="Who">Default: the sentence has no node as its subject.</param>

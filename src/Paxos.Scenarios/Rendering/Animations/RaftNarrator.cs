@@ -1,9 +1,9 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Raft;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>Explains a log with Raft.</summary>
 internal sealed class RaftNarrator : LogNarrator

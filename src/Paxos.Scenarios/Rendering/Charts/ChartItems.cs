@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>The vertical line of a node.</summary>
 internal sealed record Lane(NodeId Node, string Kind, bool Votes);

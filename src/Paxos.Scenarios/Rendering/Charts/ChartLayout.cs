@@ -1,10 +1,10 @@
 using System.Globalization;
 using Paxos.Protocol;
-using Paxos.TestKit.Charts;
-using Paxos.Verification.Invariants;
-using Paxos.Verification.Scenarios;
+using Paxos.Protocol.Charts;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>
 /// Gives each message, note and caption of a run a row, so that nothing overlaps. Independent events may share a row. Both drawings use

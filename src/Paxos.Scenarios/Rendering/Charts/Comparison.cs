@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
-using Paxos.TestKit.Charts;
-using Paxos.Verification.Scenarios;
+using Paxos.Protocol.Charts;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>
 /// Two runs of one scenario, step by step. It only has what all protocols have: leaders, applied entries and answers, but no messages or

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>Shows two runs of one scenario side by side, and marks the steps in which they differ.</summary>
 internal static class ComparisonChart

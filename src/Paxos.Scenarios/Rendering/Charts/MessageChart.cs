@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>Draws a run for a terminal. Each node has a lane, and time runs downwards.</summary>
 internal static class MessageChart

@@ -1,6 +1,6 @@
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>Draws a run as an SVG picture with a light and a dark theme. Each node has a lane, and time runs downwards.</summary>
 internal static class SvgChart

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Xml.Linq;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>Draws a <see cref="Comparison"/> as a table. The steps that differ have a coloured background.</summary>
 internal sealed class SvgComparison(string title, string left, string right, Comparison comparison)

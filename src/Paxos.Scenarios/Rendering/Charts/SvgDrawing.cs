@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Xml.Linq;
-using Paxos.TestKit.Charts;
-using Paxos.Verification.Scenarios;
+using Paxos.Protocol.Charts;
+using Paxos.Scenarios.Playback;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 internal sealed class SvgDrawing
 {

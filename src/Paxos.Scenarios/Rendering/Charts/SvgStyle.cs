@@ -2,7 +2,7 @@ using System.Text;
 using Paxos.Protocol.Raft;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 /// <summary>The style sheet of a picture. Each phase of the protocol has a colour.</summary>
 internal static class SvgStyle

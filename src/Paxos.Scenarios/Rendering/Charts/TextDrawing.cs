@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 internal sealed class TextDrawing
 {

@@ -1,4 +1,4 @@
-namespace Paxos.Verification.Rendering;
+namespace Paxos.Scenarios.Rendering;
 
 internal static class Wrapping
 {

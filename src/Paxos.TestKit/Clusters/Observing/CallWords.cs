@@ -2,8 +2,8 @@ using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
+using Paxos.Protocol.Charts;
 using Paxos.Protocol.Registers;
-using Paxos.TestKit.Charts;
 
 namespace Paxos.TestKit.Clusters;
 

@@ -76,7 +76,7 @@ test('Only idle frames at the end are left out', () => {
 });
 
 test('The list has every lesson once, and begins with the first one', () => {
-  const names = readdirSync(new URL('../../../../src/Paxos.Verification/Scenarios/Library', import.meta.url)).filter((file) => file.endsWith('.txt')).map((file) => file.slice(0, -4));
+  const names = readdirSync(new URL('../../../../src/Paxos.Scenarios/Library', import.meta.url)).filter((file) => file.endsWith('.txt')).map((file) => file.slice(0, -4));
   const listed = byTopic(names.map((name) => ({ name, title: name, protocols: [] }))).flatMap(([, lessons]) => lessons.map((lesson) => lesson.name));
   assert.equal(listed[0], '01-all-goes-well');
   assert.deepEqual(listed.toSorted(), [...names, ...playgrounds.map((lesson) => lesson.name)].toSorted());

@@ -4,7 +4,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Paxos.Verification.Simulation;
 using Paxos.ZooKeeper.Server;
 using Paxos.ZooKeeper.Tree;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Paxos.Verification.Simulation;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Server;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Paxos.Verification.Simulation;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Server;

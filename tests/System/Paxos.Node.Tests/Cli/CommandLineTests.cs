@@ -1,4 +1,5 @@
 using Paxos.Node.Cli;
+using Paxos.Verification.Cli;
 
 namespace Paxos.Node.Tests.Cli;
 
@@ -303,8 +304,8 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
         using var error = new StringWriter { NewLine = "\n" };
         var plain = new Surroundings(TextWriter.Synchronized(output), TextWriter.Synchronized(error));
         var process = change(plain);
-        var exitCode = NativeCli.CanRun(args, process, plain)
-            ? await NativeCli.RunAsync(args, process)
+        var exitCode = args is ["torture" or "check", ..] ? await VerificationProgram.RunAsync(args, process)
+            : NativeCli.CanRun(args, process, plain) ? await NativeCli.RunAsync(args, process)
             : await CommandLine.RunAsync(args, process);
         return new CommandLineRun(exitCode, output.ToString(), error.ToString());
     }

@@ -1,4 +1,4 @@
-using Paxos.Node.Cli;
+using Paxos.Verification.Cli;
 using Paxos.Verification.Simulation;
 
 namespace Paxos.Node.Tests.Cli;

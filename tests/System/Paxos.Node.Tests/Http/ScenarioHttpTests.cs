@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Paxos.Node.Http;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Node.Tests.Http;
 

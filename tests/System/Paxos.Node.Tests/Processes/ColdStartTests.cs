@@ -20,7 +20,7 @@ public sealed class ColdStartTests : IDisposable
         var loaded = (await File.ReadAllLinesAsync($"/proc/{node.Id}/maps")).Select(Path.GetFileName).ToList();
         Assert.Contains("Akka.Persistence.dll", loaded);
         Assert.Empty(loaded.Intersect(
-            ["linq2db.dll", "Akka.Streams.dll", "OpenTelemetry.dll", "Paxos.TestKit.dll", "Paxos.Verification.dll"]));
+            ["linq2db.dll", "Akka.Streams.dll", "OpenTelemetry.dll", "Paxos.TestKit.dll", "Paxos.Scenarios.dll"]));
     }
 
     [Fact]

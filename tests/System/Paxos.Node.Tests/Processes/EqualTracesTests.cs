@@ -19,7 +19,7 @@ public sealed class EqualTracesTests
     private static async Task<string> DigestAsync(params string[] environment)
     {
         await using var torture = new NodeProcess(
-            NodeProcess.Built, ["torture", "--whole-nodes", "--seed", "2", "--runs", "3", "--cores", "1"], environment: environment)
+            NodeProcess.Verification, ["torture", "--whole-nodes", "--seed", "2", "--runs", "3", "--cores", "1"], environment: environment)
         {
             // The default is for a node that stops. This process computes for most of a minute.
             ExitTimeout = TimeSpan.FromMinutes(10),

@@ -1,10 +1,14 @@
 using Paxos.Node.Cli;
+using Paxos.Verification.Cli;
 
 namespace Paxos.Node.Tests.Processes;
 
 internal sealed class NodeProcess : RunningProgram
 {
     public static readonly string Built = typeof(CommandLine).Assembly.Location;
+
+    /// <summary>The program with the commands torture and check.</summary>
+    public static readonly string Verification = typeof(VerificationProgram).Assembly.Location;
 
     public NodeProcess(params IEnumerable<string> arguments)
         : this(Built, arguments)

@@ -9,8 +9,7 @@ internal static class BuiltProject
 {
     private static readonly DirectoryInfo Output = new(AppContext.BaseDirectory);
 
-    private static readonly string[] Projects =
-        Directory.GetFiles(Path.Combine(Repository.Root, "src"), "*.csproj", SearchOption.AllDirectories);
+    private static readonly IReadOnlyList<string> Projects = SourceFile.ProjectFiles;
 
     public static CSharpCompilation Compile(string project, IEnumerable<SyntaxTree> sources)
     {

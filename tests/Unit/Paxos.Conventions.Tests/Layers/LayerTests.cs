@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
@@ -88,6 +89,20 @@ public sealed class LayerTests
         var file = Assert.Single(SourceFile.All, each => each.Declarations.Any(type => type.Name == $"Paxos.Actors.{folder}.{actor}"));
 
         Assert.Equal([folder], FoldersOf(file.Tree));
+    }
+
+    // A lock file also lists the projects that are referenced through others.
+    [Theory]
+    [InlineData("Paxos.Node", "paxos.scenarios")]
+    [InlineData("Paxos.Ctl", "paxos.cli")]
+    public void A_program_references_no_test_tool(string program, string referenced)
+    {
+        using var locked = JsonDocument.Parse(File.ReadAllText(Path.Combine(Repository.Root, "src", program, "packages.lock.json")));
+        var names = locked.RootElement.GetProperty("dependencies").EnumerateObject()
+            .SelectMany(framework => framework.Value.EnumerateObject(), (_, dependency) => dependency.Name.ToLowerInvariant()).ToList();
+
+        Assert.Contains(referenced, names);
+        Assert.All(names, name => Assert.DoesNotMatch("testkit|verification|xunit", name));
     }
 
     // A namespace Paxos.TestKit.Cluster would hide Akka's class Cluster in the kit's other namespaces.

@@ -1,4 +1,4 @@
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Protocol.Tests.Healing;
 

@@ -1,5 +1,5 @@
-using Paxos.Verification.Rendering;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Rendering;
 
 namespace Paxos.Verification.Tests.Animations;
 

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Paxos.Protocol;
+using Paxos.Scenarios.Invariants;
 using Paxos.TestKit.Runtime;
 using Paxos.Verification.Campaign;
-using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Tests.Campaign;
 

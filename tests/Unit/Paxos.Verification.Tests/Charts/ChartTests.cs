@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Xml.Linq;
-using Paxos.Verification.Invariants;
-using Paxos.Verification.Rendering;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Rendering;
 
 namespace Paxos.Verification.Tests.Charts;
 

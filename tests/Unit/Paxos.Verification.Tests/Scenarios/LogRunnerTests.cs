@@ -1,5 +1,5 @@
-using Paxos.Verification.Invariants;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Verification.Tests.Scenarios;
 

@@ -1,5 +1,5 @@
 using Paxos.Fuzzing;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Verification.Tests.Scenarios;
 

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Tests.SeededBugs;
 

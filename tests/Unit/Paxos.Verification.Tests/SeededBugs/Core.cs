@@ -6,11 +6,9 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
-using Paxos.Actors;
-using Paxos.TestKit.Charts;
+using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Rendering;
 using Paxos.Verification.ModelChecking;
-using Paxos.Verification.Rendering;
-using Paxos.Verification.Scenarios;
 using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests.SeededBugs;
@@ -39,13 +37,8 @@ internal sealed class Core : IDisposable
     };
 
     private readonly Context context;
-    private readonly Assembly verification;
 
-    public Core(SeededBug? bug)
-    {
-        context = new Context(PatchedSources.Emit(Right.With(bug)));
-        verification = context.LoadFromAssemblyName(typeof(ExhaustiveCheck).Assembly.GetName());
-    }
+    public Core(SeededBug? bug) => context = new Context(PatchedSources.Emit(Right.With(bug)));
 
     /// <summary>The core as it is, compiled once for all tests.</summary>
     public static Core WithoutBug => field ??= new Core(bug: null);
@@ -79,7 +72,7 @@ internal sealed class Core : IDisposable
 
     private object Check(Type optionsType, Type check, IReadOnlyDictionary<string, int> options, params (string Name, object Value)[] others)
     {
-        var type = verification.GetType(optionsType.FullName!)!;
+        var type = Patched(optionsType);
         var its = Activator.CreateInstance(type);
         foreach (var (name, value) in options.Select(option => (option.Key, (object)option.Value)).Concat(others))
         {
@@ -116,11 +109,13 @@ internal sealed class Core : IDisposable
 
     public void Dispose() => context.Unload();
 
+    private Type Patched(Type type) => context.LoadFromAssemblyName(type.Assembly.GetName()).GetType(type.FullName!)!;
+
     private object Call(Type type, string method, params object?[] arguments)
     {
         try
         {
-            var patched = verification.GetType(type.FullName!)!;
+            var patched = Patched(type);
             var found = patched.GetMethod(method) ?? patched.GetMethod(method, BindingFlags.NonPublic | BindingFlags.Static);
             return found!.Invoke(null, arguments)!;
         }
@@ -136,9 +131,8 @@ internal sealed class Core : IDisposable
         protected override Assembly? Load(AssemblyName assemblyName) => assemblyName.Name switch
         {
             "Paxos.Protocol" => LoadFromStream(new MemoryStream(protocol)),
-            "Paxos.Verification" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(ExhaustiveCheck).Assembly.Location))),
-            "Paxos.TestKit" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(ChartWords).Assembly.Location))),
-            "Paxos.Actors" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(PaxosExtension).Assembly.Location))),
+            "Paxos.Verification" or "Paxos.Scenarios" or "Paxos.TestKit" or "Paxos.Actors" =>
+                LoadFromStream(new MemoryStream(File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, $"{assemblyName.Name}.dll")))),
             _ => null,
         };
     }

@@ -1,4 +1,4 @@
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.SeededBugs;

@@ -1,4 +1,4 @@
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Verification.Tests.SeededBugs;
 
@@ -10,7 +10,7 @@ namespace Paxos.Verification.Tests.SeededBugs;
 [Trait("Tier", "mutation")]
 public sealed class RecordedBugTests
 {
-    private static readonly string Folder = Path.Combine(Repository.Root, "src", "Paxos.Verification", "Scenarios", "Library", "Mistakes");
+    private static readonly string Folder = Path.Combine(Repository.Root, "src", "Paxos.Scenarios", "Library", "Mistakes");
 
     public static TheoryData<string> Bugs => [.. SeededBug.All.Where(bug => bug.Scenario is not null).Select(bug => bug.Name).Order()];
 

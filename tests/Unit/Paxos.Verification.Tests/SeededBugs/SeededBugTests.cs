@@ -1,4 +1,4 @@
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Xunit.Abstractions;
 
 namespace Paxos.Verification.Tests.SeededBugs;

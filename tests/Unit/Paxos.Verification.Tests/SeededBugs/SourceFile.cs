@@ -14,7 +14,14 @@ internal sealed class SourceFile(string project, SyntaxTree tree)
 
     private static readonly Lazy<SourceFile[]> Product = new(ReadProduct);
 
-    /// <summary>All C# files below src, except generated ones.</summary>
+    /// <summary>The project files of the product and of the simulator.</summary>
+    public static IReadOnlyList<string> ProjectFiles =>
+    [
+        .. Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.csproj", SearchOption.AllDirectories),
+        Path.Combine(Repository.Root, "tests", "Verification", "Paxos.Verification.csproj"),
+    ];
+
+    /// <summary>All C# files of these projects, except generated ones.</summary>
     public static IReadOnlyList<SourceFile> All => Product.Value;
 
     public string Project => project;
@@ -44,7 +51,7 @@ internal sealed class SourceFile(string project, SyntaxTree tree)
 
     private static SourceFile[] ReadProduct() =>
     [
-        .. from project in Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.csproj", SearchOption.AllDirectories)
+        .. from project in ProjectFiles
            let folder = Path.GetDirectoryName(project)!
            from file in Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
            where Path.GetRelativePath(folder, file).Split(Path.DirectorySeparatorChar)[0] is not ("bin" or "obj")

@@ -1,6 +1,6 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests.Simulation;

@@ -4,8 +4,9 @@ using Paxos.Protocol.Leases;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.Protocol.Registers;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 using Paxos.TestKit.Histories;
-using Paxos.Verification.Invariants;
 using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests.Simulation;

@@ -1,5 +1,5 @@
 using Paxos.Fuzzing;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Tests.Simulation;

@@ -1,7 +1,7 @@
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol.SingleDecree;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

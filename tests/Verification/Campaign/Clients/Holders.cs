@@ -1,4 +1,4 @@
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

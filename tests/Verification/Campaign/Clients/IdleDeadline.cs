@@ -4,7 +4,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Registers;
 using Paxos.Coordination;
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

@@ -2,7 +2,7 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

@@ -4,7 +4,7 @@ using Akka.Coordination;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Coordination;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

@@ -1,6 +1,6 @@
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

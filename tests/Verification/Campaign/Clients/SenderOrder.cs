@@ -3,7 +3,7 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
 using Paxos.Actors.Registers;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

@@ -1,6 +1,6 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Coordination;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

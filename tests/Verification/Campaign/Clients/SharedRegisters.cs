@@ -2,8 +2,8 @@ using System.Text;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
+using Paxos.Scenarios.Invariants;
 using Paxos.TestKit.Histories;
-using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

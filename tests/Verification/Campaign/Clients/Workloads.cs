@@ -2,7 +2,7 @@ using System.Text;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Paxos.Verification.Simulation;
 
 namespace Paxos.Verification.Campaign;

@@ -1,7 +1,7 @@
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Storage;
+using Paxos.Scenarios.Invariants;
 using Paxos.TestKit.Runtime;
-using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

@@ -1,6 +1,6 @@
 using Paxos.Actors.Monitoring;
+using Paxos.Scenarios.Invariants;
 using Paxos.TestKit.Runtime;
-using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

@@ -1,8 +1,8 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Offline;
+using Paxos.Scenarios.Invariants;
 using Paxos.TestKit.Runtime;
-using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Campaign;
 

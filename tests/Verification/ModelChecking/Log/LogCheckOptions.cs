@@ -59,7 +59,7 @@ internal sealed record LogCheckOptions
     /// <summary>The check gives up after this many states.</summary>
     public int MaxStates { get; init; } = 10_000_000;
 
-    /// <summary>Returns the bounds of <c>paxos check --protocol</c>. The leaders only write their first entries, and no commands.</summary>
+    /// <summary>Returns the bounds of <c>check --protocol</c>. The leaders only write their first entries, and no commands.</summary>
     public static LogCheckOptions For(string protocol) => new() { Protocol = protocol, Commands = 0 };
 
     /// <exception cref="ArgumentException">A number is out of range. The message says which.</exception>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 using Timer = Paxos.Protocol.Timer;
 
 namespace Paxos.Verification.ModelChecking;

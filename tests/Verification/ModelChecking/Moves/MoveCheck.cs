@@ -1,5 +1,5 @@
 using Paxos.Protocol.SingleDecree;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.ModelChecking;
 

@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.Verification.Invariants;
-using Paxos.Verification.Scenarios;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Verification.ModelChecking;
 

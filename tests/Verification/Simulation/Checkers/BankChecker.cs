@@ -1,5 +1,5 @@
 using Paxos.Protocol;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
 
 namespace Paxos.Verification.Simulation;
 

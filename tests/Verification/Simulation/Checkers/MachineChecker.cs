@@ -2,7 +2,8 @@ using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
-using Paxos.Verification.Invariants;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Verification.Simulation;
 

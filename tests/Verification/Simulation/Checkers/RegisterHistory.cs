@@ -1,8 +1,9 @@
 using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
+using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Playback;
 using Paxos.TestKit.Histories;
-using Paxos.Verification.Invariants;
 
 namespace Paxos.Verification.Simulation;
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Scenarios.Playback;
 
 namespace Paxos.Verification.Simulation;
 
