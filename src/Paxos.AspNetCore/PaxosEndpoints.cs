@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using Paxos.Actors.Platforms;
+using Paxos.Actors.AppStart;
 using Paxos.Actors.Registers;
 using Paxos.AspNetCore.Http;
 

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Paxos.Actors.Platforms;
+using Paxos.Actors.AppStart;
 using Paxos.AspNetCore.Http;
 
 namespace Paxos.AspNetCore;

@@ -2,6 +2,7 @@ using Akka.DependencyInjection;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Paxos.Actors;
+using Paxos.Actors.AppStart;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 

@@ -5,7 +5,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Paxos.Actors.Platforms;
+using Paxos.Actors.AppStart;
 using Paxos.Actors.Transport;
 using Paxos.TestKit.Runtime;
 

@@ -1,4 +1,4 @@
-namespace Paxos.Actors.Platforms;
+namespace Paxos.Actors.AppStart;
 
 /// <summary>Makes the app's code throw if it reads a setting whose registers are not loaded, so that it cannot keep a default.</summary>
 /// <remarks>The ban follows the async flow until it is disposed. A timer that a constructor has started is not affected later.</remarks>

@@ -1,4 +1,4 @@
-namespace Paxos.Actors.Platforms;
+namespace Paxos.Actors.AppStart;
 
 /// <summary>Tells whether an app still waits for its configuration. <c>AddPaxosConfiguration</c> registers it.</summary>
 internal interface IAppWait

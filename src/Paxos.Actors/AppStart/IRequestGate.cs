@@ -1,4 +1,4 @@
-namespace Paxos.Actors.Platforms;
+namespace Paxos.Actors.AppStart;
 
 /// <summary>Keeps requests away from a web app whose server listens before the app has started.</summary>
 /// <remarks>Paxos.AspNetCore implements it for Paxos.Hosting, which must run without ASP.NET Core. Neither references the other.</remarks>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Writes an <see cref="ImmutableArray{T}"/> that was never initialized as null. The serializer would throw.</summary>
 internal sealed class DefaultArrays : JsonConverterFactory

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Stores enums by name, so that a release can insert a member. Numbers stay readable, also those without a name.</summary>
 internal sealed class EnumNames : JsonConverterFactory

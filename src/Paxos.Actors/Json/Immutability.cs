@@ -8,7 +8,7 @@ using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Paxos.Actors.StateMachines;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Tells from declarations whether the data of a type can change in place. In doubt, it can.</summary>
 /// <remarks>It knows the types of .NET and F# by their names, so neither a runtime nor a build's configuration changes an answer.</remarks>

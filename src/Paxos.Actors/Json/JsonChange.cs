@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>A stored property with data that its type lacks.</summary>
 /// <param name="Owner">The type that lacks it. Null: it is not known.</param>

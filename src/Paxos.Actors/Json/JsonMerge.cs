@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>
 /// A three-way merge of JSON. "Stored" is the register's text, "before" is what the type writes for that text, and "after" is what it

@@ -1,4 +1,4 @@
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Finds the items of an old list in a new one.</summary>
 /// <param name="Sources">For each new item, the index of an equal old item, or -1. No index occurs twice.</param>

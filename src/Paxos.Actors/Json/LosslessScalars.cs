@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Converters for the values that plain JSON cannot hold: half a surrogate pair, NaN and the infinities.</summary>
 internal static class LosslessScalars

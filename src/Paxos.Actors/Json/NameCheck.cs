@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Refuses a text whose names leave its meaning open: a repeated name, or unknown data beside a missing parameter.</summary>
 /// <remarks>

@@ -1,11 +1,11 @@
 using System.Text.Json;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>The base of all options of our own. An app's switches change the defaults of System.Text.Json, but not these.</summary>
 internal static class PlainJson
 {
-    /// <summary>The options of a <see cref="JsonCodec{T}"/> for which the app has given none.</summary>
+    /// <summary>The options of a <c>JsonCodec</c> for which the app has given none.</summary>
     public static JsonSerializerOptions Options => LazyInitializer.EnsureInitialized(ref field, () =>
     {
         var options = NewOptions();

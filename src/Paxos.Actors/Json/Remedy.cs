@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Akka.Actor;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Tells a developer why JSON loses a member, and what to do.</summary>
 internal static class Remedy

@@ -6,7 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Writes JSON that is equal in all processes. The items of an unordered collection are sorted by their bytes.</summary>
 /// <remarks>

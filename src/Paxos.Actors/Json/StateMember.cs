@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>A field or a property that holds a part of a value, whether JSON writes it or not.</summary>
 /// <param name="IsStored">False: a property with a getter of its own, which may compute its value.</param>

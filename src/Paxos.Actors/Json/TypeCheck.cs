@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Finds the parts of a type that JSON would lose or cannot read, without having a value of it. Each has its remedy.</summary>
 internal static class TypeCheck

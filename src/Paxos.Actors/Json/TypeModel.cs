@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>How JSON maps a type. A scalar has a converter of the serializer, and a converted type has any other one.</summary>
 internal enum TypeKind { Scalar, Enum, Converted, Collection, Dictionary, Object, Union }

@@ -2,7 +2,7 @@ using System.Collections;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 
-namespace Paxos.Actors.Registers;
+namespace Paxos.Actors.Json;
 
 /// <summary>Compares a value with the copy that JSON has made of it. Types with a converter are trusted, except strings.</summary>
 /// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Json;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 

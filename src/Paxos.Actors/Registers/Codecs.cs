@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Paxos.Actors.Json;
 
 namespace Paxos.Actors.Registers;
 

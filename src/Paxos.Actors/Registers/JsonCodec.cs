@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Paxos.Actors.Json;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Registers;

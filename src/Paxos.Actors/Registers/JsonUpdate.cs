@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Paxos.Actors.Json;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Registers;

@@ -1,3 +1,5 @@
+using Paxos.Actors.Json;
+
 namespace Paxos.Actors.Registers;
 
 /// <summary>A readable value of a register that is handed out more than once.</summary>

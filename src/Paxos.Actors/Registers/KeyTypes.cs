@@ -1,3 +1,4 @@
+using Paxos.Actors.Json;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Registers;

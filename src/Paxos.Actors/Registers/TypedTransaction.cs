@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Json;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Registers;

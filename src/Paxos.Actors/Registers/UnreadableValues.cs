@@ -1,5 +1,6 @@
 using Akka.Event;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Json;
 using Paxos.Actors.Platforms;
 using Paxos.Remoting;
 

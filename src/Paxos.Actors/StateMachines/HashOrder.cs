@@ -5,7 +5,7 @@ using System.IO.Hashing;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Paxos.Actors.Registers;
+using Paxos.Actors.Json;
 
 namespace Paxos.Actors.StateMachines;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;

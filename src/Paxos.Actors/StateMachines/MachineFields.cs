@@ -1,6 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using Paxos.Actors.Registers;
+using Paxos.Actors.Json;
 
 namespace Paxos.Actors.StateMachines;
 

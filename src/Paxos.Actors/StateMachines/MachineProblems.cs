@@ -1,3 +1,4 @@
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Actors.StateMachines;

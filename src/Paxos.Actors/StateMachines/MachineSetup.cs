@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Json;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 using Paxos.Actors.State;
 using Paxos.Protocol;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Paxos.Actors.Registers;
+using Paxos.Actors.Json;
 
 namespace Paxos.Actors.StateMachines;
 

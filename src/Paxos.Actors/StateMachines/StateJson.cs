@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Actors.StateMachines;

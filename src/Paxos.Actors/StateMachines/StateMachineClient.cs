@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Paxos.Actors.Json;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Protocol;

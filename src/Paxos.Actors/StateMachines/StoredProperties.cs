@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Paxos.Actors.Registers;
+using Paxos.Actors.Json;
 
 namespace Paxos.Actors.StateMachines;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 using Paxos.Protocol;
 

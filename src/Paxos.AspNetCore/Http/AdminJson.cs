@@ -1,7 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Paxos.Actors.Registers;
+using Paxos.Actors.Json;
 
 namespace Paxos.AspNetCore.Http;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Paxos.Actors.Platforms;
+using Paxos.Actors.AppStart;
 
 namespace Paxos.Hosting.AppConfiguration;
 

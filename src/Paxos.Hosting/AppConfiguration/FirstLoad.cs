@@ -5,6 +5,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Paxos.Actors;
+using Paxos.Actors.AppStart;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;

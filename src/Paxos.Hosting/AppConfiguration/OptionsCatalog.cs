@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
-using Paxos.Actors.Platforms;
+using Paxos.Actors.AppStart;
 
 namespace Paxos.Hosting.AppConfiguration;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Primitives;
-using Paxos.Actors.Platforms;
+using Paxos.Actors.AppStart;
 
 namespace Paxos.Hosting.AppConfiguration;
 

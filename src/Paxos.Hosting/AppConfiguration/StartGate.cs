@@ -3,7 +3,7 @@ using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using Paxos.Actors.Platforms;
+using Paxos.Actors.AppStart;
 
 namespace Paxos.Hosting.AppConfiguration;
 

@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
-using Paxos.Actors.Registers;
+using Paxos.Actors.Json;
 
 namespace Paxos.Actors.StateMachines;
 

@@ -14,7 +14,7 @@ internal sealed record JsonShape
     /// <summary>The name of the type of a number, a text or a boolean. A record from log rules 13 lacks it.</summary>
     public string? Scalar { get; set; }
 
-    /// <inheritdoc cref="Registers.TypeModel.Token"/>
+    /// <inheritdoc cref="Json.TypeModel.Token"/>
     public JsonTokenType Token { get; set; }
 
     /// <summary>Null unless this is a value type.</summary>

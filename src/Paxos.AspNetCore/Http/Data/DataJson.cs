@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Paxos.Actors.Decisions;
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 using Paxos.Coordination;
 

@@ -5,6 +5,7 @@ using System.IO.Hashing;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 
 namespace Paxos.TestKit.Clusters;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.IO.Hashing;
 using System.Reflection;
 using System.Runtime.InteropServices;
-using Paxos.Actors.Registers;
+using Paxos.Actors.Json;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol;

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;

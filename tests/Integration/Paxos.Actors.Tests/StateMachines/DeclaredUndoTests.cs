@@ -9,6 +9,7 @@ using System.Text.Json.Serialization;
 using Akka.Event;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Paxos.Actors.Json;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;

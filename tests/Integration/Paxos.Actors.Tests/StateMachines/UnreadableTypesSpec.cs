@@ -4,7 +4,7 @@ using System.Collections.Immutable;
 using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Paxos.Actors.Registers;
+using Paxos.Actors.Json;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
