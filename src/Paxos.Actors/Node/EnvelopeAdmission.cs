@@ -12,8 +12,7 @@ namespace Paxos.Actors.Node;
 /// <summary>Decides whether a message from another node is for this cluster and this incarnation, and comes from a member.</summary>
 internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory directory, HostedLogs hosted, ILoggingAdapter log)
 {
-    private const string OtherIncarnation = "the configuration names another incarnation of that node";
-    private const string NotHosted = "which this node does not host";
+    private static readonly Refusal OtherIncarnation = new("the configuration names another incarnation of that node");
 
     public Membership? Membership { get; set; }
 
@@ -23,11 +22,11 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
     /// <summary>Logs the reason for a refusal only once, because a peer repeats its messages.</summary>
     public bool Admits(NodeEnvelope envelope)
     {
-        if (Problem(envelope) is not { } problem)
+        if (Problem(envelope) is not var (reason, isOfAbsentGroup))
             return true;
-        var warning = $"Dropping messages from node {envelope.From.Id} ({envelope.From.Incarnation}), because {problem}.";
+        var warning = $"Dropping messages from node {envelope.From.Id} ({envelope.From.Incarnation}), because {reason}.";
         // A group that this node lacks has one member fewer, which may be intended. One notice stands for all such groups.
-        var notice = problem.EndsWith(NotHosted, StringComparison.Ordinal)
+        var notice = isOfAbsentGroup
             ? Notice.OfMessage($"{warning} If the group needs this node, start a release and settings that have its state machine.") with
             {
                 Key = $"{envelope.From.Id}/groups",
@@ -38,19 +37,19 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
         return false;
     }
 
-    private string? Problem(NodeEnvelope envelope)
+    private Refusal? Problem(NodeEnvelope envelope)
     {
         if (envelope.Cluster != node.Settings.Cluster)
-            return $"it is in cluster '{envelope.Cluster}', and this node is in cluster '{node.Settings.Cluster}'";
+            return new($"it is in cluster '{envelope.Cluster}', and this node is in cluster '{node.Settings.Cluster}'");
         // The sender of a heartbeat may know newer members, or must be told that it is not a member.
         if (envelope.Message is Heartbeat)
             return null;
         if (node.Board.Peers.Rivals is { IsEmpty: false } rivals && rivals.Contains(envelope.Process))
-            return "another process with the same data is already acting as that member";
+            return new("another process with the same data is already acting as that member");
         if (envelope.To != node.Self)
         {
-            return $"they are for node {envelope.To.Id} ({envelope.To.Incarnation}), "
-                + $"and this is node {node.Self.Id} ({node.Self.Incarnation})";
+            return new($"they are for node {envelope.To.Id} ({envelope.To.Incarnation}), "
+                + $"and this is node {node.Self.Id} ({node.Self.Incarnation})");
         }
         // No warning, because the sender will soon be admitted, or told that it is not a member.
         if (!IsFromAdmittedSender(envelope))
@@ -64,17 +63,17 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
             return OtherIncarnation;
         return envelope.Group == group.Group
             ? null
-            : $"they are for group '{envelope.Group}', and this node decides in group '{group.Group}'";
+            : new($"they are for group '{envelope.Group}', and this node decides in group '{group.Group}'");
     }
 
     // The epochs may differ, because each proposer of a log knows the configuration whose votes it counts.
-    private string? ProblemOfLog(NodeEnvelope envelope)
+    private Refusal? ProblemOfLog(NodeEnvelope envelope)
     {
         if (!hosted.Open.TryGetValue(envelope.Group, out var open))
         {
             return directory.Protocols.ContainsKey(envelope.Group.ToString())
                 ? null
-                : $"they are for group '{envelope.Group}', {NotHosted}";
+                : new($"they are for group '{envelope.Group}', which this node does not host", IsOfAbsentGroup: true);
         }
         var named = open.Log.Group;
         return named.Names(envelope.From.Id) && !named.Knows(envelope.From) ? OtherIncarnation : null;
@@ -85,4 +84,7 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
     // A former member may hold decisions that the new voters must take over.
     public bool IsFromAdmittedSender(NodeEnvelope envelope) =>
         IsAdmitted(envelope.From) || (envelope.Message is EpochMessage && Decisions?.Knew(envelope.From) == true);
+
+    /// <param name="Reason">Follows the word "because" in the notice.</param>
+    private sealed record Refusal(string Reason, bool IsOfAbsentGroup = false);
 }
