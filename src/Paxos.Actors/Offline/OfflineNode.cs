@@ -1,11 +1,8 @@
-using System.Globalization;
-using Microsoft.Data.Sqlite;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
-using Paxos.Protocol.Log;
 using Paxos.Protocol.Membership;
 using Paxos.Protocol.Registers;
 using Paxos.Protocol.SingleDecree;
@@ -13,14 +10,14 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.Actors.Offline;
 
 /// <summary>
-/// Reads and checks the whole data directory of a node that is not running. No file in the directory changes, and no node can use it until
-/// <see cref="Dispose"/>.
+/// Reads the whole data directory of a node that is not running, with its problems. No file in the directory changes, and no node can
+/// use it until <see cref="Dispose"/>.
 /// </summary>
 internal sealed class OfflineNode : IDisposable
 {
     private readonly string directory;
     private readonly string scratch;
-    private readonly List<Problem> problems = [];
+    private readonly Findings findings = new();
     private DirectoryLock? held;
     private Configuration? known;
     private Configuration? opened;
@@ -40,7 +37,6 @@ internal sealed class OfflineNode : IDisposable
     /// <summary>False: the logs are in the SQLite file.</summary>
     public bool HasSegments { get; private set; }
 
-    /// <summary>True if the node has begun to keep its decisions in a store.</summary>
     public long JournalBytes { get; private set; }
 
     public long Records { get; private set; }
@@ -56,7 +52,7 @@ internal sealed class OfflineNode : IDisposable
     /// <summary>Null: there is neither a journal nor a store.</summary>
     public OfflineDecisions? Decisions { get; private set; }
 
-    public IReadOnlyList<Problem> Problems => problems;
+    public IReadOnlyList<Problem> Problems => findings.All;
 
     public OfflineShapes Shapes { get; private set; } = null!;
 
@@ -79,9 +75,6 @@ internal sealed class OfflineNode : IDisposable
     public string? Database { get; private set; }
 
     private string StoreFile => Path.Combine(directory, DataDirectory.StoreName);
-
-    private string LossOfJournal =>
-        $"{(File.Exists(StoreFile) ? "the newest" : "all")} decisions, and everything that is newer than the snapshots";
 
     /// <param name="scratch">An empty directory for a copy of the journal.</param>
     /// <param name="database">The journal in the node's settings. It is read unless the node has used its file last.</param>
@@ -111,65 +104,39 @@ internal sealed class OfflineNode : IDisposable
     {
         NewDirectory.RefuseUnfinished(directory);
         var identityFile = Path.Combine(directory, DataDirectory.IdentityName);
-        var journalFile = Path.Combine(directory, DataDirectory.JournalName);
-        if (!File.Exists(identityFile) && !File.Exists(journalFile))
+        if (!File.Exists(identityFile) && !File.Exists(Path.Combine(directory, DataDirectory.JournalName)))
             throw new PaxosConfigurationException($"The directory {directory} is not the data directory of a node: it has neither an identity nor a journal.");
         held = DirectoryLock.Hold(directory);
         foreach (var part in LinkedPart.In(directory))
         {
             if (held.HoldLinked(part) is { } conflict)
-                Add(conflict, part.WayOut);
+                findings.Add(conflict, part.WayOut);
         }
-        var folder = Path.Combine(directory, DataDirectory.Segments);
-        JournalBytes = new[] { journalFile, $"{journalFile}-wal" }.Where(File.Exists).Sum(file => new FileInfo(file).Length) + SegmentFiles.BytesIn(folder);
-        var isInFile = File.Exists(journalFile) && !File.Exists(Path.Combine(directory, JournalEnds.Name));
-        using var journal = database is null || isInFile ? OpenJournal(journalFile) : OpenDatabase(database);
-        journalFile = Database ?? journalFile;
-        var ids = ReadIds(journal, journalFile);
-        var isReadable = journal is not null && problems.TrueForAll(problem => problem.Loses is null);
-        var isOldCopy = isReadable && !journal!.HasSegments && journal.IsBehind(folder);
-        if (isOldCopy)
-        {
-            var older = LossVerdict.Describe(SegmentSetup.OlderThanSegments(journalFile, folder));
-            Add(older, StorageFault.WayBack("that file"), "the decisions that are newer than that file");
-        }
-        using var segments = isOldCopy || (journal?.HasSegments ?? Directory.Exists(folder)) ? OpenSegments(folder) : null;
-        HasSegments = segments is not null;
-        foreach (var (key, id) in ReadIds(segments, folder))
-            ids[key] = id;
-        ReadIdentity(identityFile, ids);
-        if (segments is not null && ids.Values.Where(id => id.IsOfLog).ToList() is [_, ..] logs && logs.TrueForAll(id => id.Member != Identity.Member))
-            Add($"The journal {folder} belongs to another node", StorageFault.WayBack("that directory"), "everything that is newer than the snapshots");
-        if (isReadable && !HasSegments && journal!.FindLost(directory, Identity.Incarnation) is { } lost)
-        {
-            var hint = Database is null ? " If the node has used a database last, add --config." : "";
-            var finding = LossVerdict.Describe(LostRecords.Of(journalFile, lost));
-            Add(finding + hint, StorageFault.WayBackToDatabase, "the newest writes and decisions of this node");
-        }
-        if (isReadable && Database is null && journal!.Loss(journalFile, Identity.Incarnation) is { } loss)
-            Add(loss, StorageFault.WayBack("the journal"), "the newest records of that file");
+        using var journals = new OfflineJournals(directory, scratch, findings);
+        journals.Open(database);
+        (HasSegments, JournalBytes) = (journals.Segments is not null, journals.Bytes);
+        (Database, IsJournalElsewhere) = (journals.Database, journals.IsElsewhere);
+        ReadIdentity(identityFile, journals.Ids);
+        journals.FindLosses(Identity);
         if (OldCopyMark.In(directory) is { } refusal)
-            Add(refusal, "Start the node with its newest data, or replace it. For 'paxos recover', prefer the directory of another node.");
-        ReadMembers(journal);
-        ReadSettings(ids.Values);
-        ReadLogs(segments ?? journal, ids.Values);
-        if (segments is not null)
-            ReadOthers(segments, ids, folder);
-        ReadDecisions(journal, segments, ids);
-        Records = segments?.Records ?? 0;
-        if (journal is null)
-            return;
-        ReadOthers(journal, ids, journalFile);
-        Records += journal.Records;
-        if (problems.Count == 0 && journal.Mistake() is { } mistake)
-            Add($"The journal {journalFile} is damaged ({mistake}), although all records can be read", StorageFault.WayBack("the journal"));
+        {
+            findings.Add(
+                refusal, "Start the node with its newest data, or replace it. For 'paxos recover', prefer the directory of another node.");
+        }
+        ReadMembers(journals.Main);
+        ReadSettings(journals.Ids.Values);
+        ReadLogs(journals.Segments ?? journals.Main, journals.Ids.Values);
+        journals.CheckSegments(Identity);
+        ReadDecisions(journals.Main, journals.Segments, journals.Ids);
+        journals.CheckMain(Identity);
+        Records = (journals.Segments?.Records ?? 0) + (journals.Main?.Records ?? 0);
     }
 
     private void ReadShapes()
     {
-        Shapes = OfflineShapes.Read(directory, Logs, areWhole: problems.TrueForAll(problem => problem.Loses is null));
+        Shapes = OfflineShapes.Read(directory, Logs, areWhole: findings.NothingIsLost);
         if (Shapes.Damage is { } damage)
-            Add(damage, "Start the node with the release of the app that it ran last. It then writes the file again.");
+            findings.Add(damage, "Start the node with the release of the app that it ran last. It then writes the file again.");
     }
 
     private void ReadDecisions(OfflineJournal? journal, OfflineJournal? segments, Dictionary<string, PersistenceId> ids)
@@ -190,101 +157,9 @@ internal sealed class OfflineNode : IDisposable
         {
             var isInSegments = segments is not null && PersistenceId.Parse(id) is { SharesJournalOfLogs: true };
             var file = Path.Combine(directory, isInSegments ? DataDirectory.Segments : DataDirectory.JournalName);
-            Add($"The journal {file} is damaged: {id}, {damage}", StorageFault.WayBack("the journal"), "at least one decision");
+            findings.Add($"The journal {file} is damaged: {id}, {damage}", StorageFault.WayBack("the journal"), "at least one decision");
         }
-        const string Harmless = "Start the node. It rewrites the file if this damage ever affects a read or a write.";
-        var wayOut = Decisions.Store.IsRepairable
-            ? "Start the node. It repairs the file with the help of the other members, and its status says if it cannot."
-            : StorageFault.WayBack("that file");
-        if (Decisions.Store.StaleLog is { } stale)
-            Add(stale, StaleLog.WayOut);
-        if (Decisions.Store.Loss is { } loss)
-            Add($"The file {StoreFile} is damaged: {loss}", wayOut, "the decisions that cannot be read");
-        else if (Decisions.Store.Mistake() is { } mistake)
-            Add($"The file {StoreFile} is damaged ({mistake}), although all decisions can be read", wayOut);
-        else if (Decisions.Store.MistakeInPages() is { } inPages)
-            Add($"The file {StoreFile} is damaged ({inPages}), although all decisions can be read", Harmless);
-    }
-
-    private OfflineJournal OpenDatabase(JournalDatabase database)
-    {
-        var copy = Path.Combine(scratch, DataDirectory.JournalName);
-        var owner = JournalMove.OwnerOf(directory);
-        database.Plugin = new OwnTable(database.Plugin, directory, owner.Node, isEmpty: false).Plugin;
-        new DatabaseRows(database, owner).Export(copy);
-        if (!File.Exists(Path.Combine(directory, DataDirectory.JournalName)) && JournalCopies.LeftOver(directory) is { } lost)
-            Add(LossVerdict.Describe(lost), StorageFault.WayBack("that file"), "the writes and decisions since that move");
-        (Database, JournalBytes) = (database.Name, new FileInfo(copy).Length);
-        return new OfflineJournal(JournalCopies.Open(copy));
-    }
-
-    private OfflineJournal? OpenJournal(string file)
-    {
-        string mistake;
-        IsJournalElsewhere = !File.Exists(file) && File.Exists(Path.Combine(directory, DataDirectory.JournalElsewhereName));
-        if (IsJournalElsewhere)
-        {
-            problems.Add(new Problem("The node keeps its journal elsewhere, for example in PostgreSQL.", "", LossOfJournal)
-            {
-                IsDamage = false,
-            });
-            return null;
-        }
-        if (new FileInfo(file) is not { Exists: true, Length: > 0 })
-        {
-            mistake = "is missing or empty. The node may have kept its journal elsewhere, for example in PostgreSQL";
-        }
-        else
-        {
-            try
-            {
-                var stale = StaleLog.OfJournal(file);
-                if (stale is not null)
-                    Add(stale, StaleLog.WayOut);
-                return OfflineJournal.Open(file, scratch, withLog: stale is null);
-            }
-            catch (SqliteException e)
-            {
-                mistake = $"cannot be read: {e.Message}";
-            }
-            catch (IOException e) when (StorageFault.IsDiskFull(e))
-            {
-                throw new IOException(
-                    $"The journal {file} has to be copied for the check, "
-                    + $"but there is no space for its {new FileInfo(file).Length} bytes in {scratch}.", e);
-            }
-        }
-        Add($"The journal {file} {mistake}", StorageFault.WayBack("the journal"), LossOfJournal);
-        return null;
-    }
-
-    private OfflineJournal OpenSegments(string folder)
-    {
-        const string Loses = "the entries in that part of the file, and the entries and decisions that are not known to be chosen";
-        var reader = new SegmentReader(folder);
-        foreach (var damage in reader.Damages)
-            Add($"The journal {folder} is damaged: {damage}", StorageFault.WayBack("that directory"), Loses);
-        return new OfflineJournal(reader);
-    }
-
-    private Dictionary<string, PersistenceId> ReadIds(OfflineJournal? journal, string file)
-    {
-        var ids = new Dictionary<string, PersistenceId>(StringComparer.Ordinal);
-        try
-        {
-            foreach (var id in journal?.PersistenceIds() ?? [])
-            {
-                if (PersistenceId.Parse(id) is { } parsed)
-                    ids.Add(id, parsed);
-                else
-                    Add($"The journal {file} has records that no node has written ({id})", "Nothing has to be done, because the node ignores them.");
-            }
-        }
-        catch (SqliteException e)
-        {
-            Add($"The journal {file} cannot be read: {e.Message}", StorageFault.WayBack("the journal"), LossOfJournal);
-        }
-        return ids;
+        findings.Check(Decisions.Store, StoreFile);
     }
 
     private void ReadIdentity(string file, Dictionary<string, PersistenceId> ids)
@@ -300,7 +175,7 @@ internal sealed class OfflineNode : IDisposable
         else if (ids.Values.Where(id => id.Role == RoleNames.Formation).ToList() is [var formation])
         {
             (Identity, IsFormed) = (new Identity(formation.Cluster, formation.Member.Id, formation.Member.Incarnation), true);
-            Add($"The file {file} is missing or damaged", "Restore it from any copy, because the identity never changes.");
+            findings.Add($"The file {file} is missing or damaged", "Restore it from any copy, because the identity never changes.");
         }
         else
         {
@@ -308,7 +183,7 @@ internal sealed class OfflineNode : IDisposable
         }
         if (ids.Values.FirstOrDefault(id => id.Cluster != Identity.Cluster || id.Member != Identity.Member) is { } other)
         {
-            Add(
+            findings.Add(
                 $"The journal also has records of node {other.Member.Id} of cluster {other.Cluster}, incarnation {other.Member.Incarnation}",
                 "Nothing has to be done if the node starts, because it ignores them. If not, it was given the journal of another node.");
         }
@@ -329,7 +204,7 @@ internal sealed class OfflineNode : IDisposable
         damage ??= IsFormed && !isBorn ? "the journal does not say that the node was started" : null;
         damage ??= journal.Read(Id(GroupId.Default.ToString(), RoleNames.Epochs), @event => opened = (@event as EpochOpened)?.Configuration ?? opened);
         if (damage is not null)
-            Add($"The journal does not say who the members are: {damage}", StorageFault.WayBack("the journal"));
+            findings.Add($"The journal does not say who the members are: {damage}", StorageFault.WayBack("the journal"));
     }
 
     private void ReadSettings(IEnumerable<PersistenceId> ids)
@@ -341,13 +216,13 @@ internal sealed class OfflineNode : IDisposable
         if (RegisterGroupsFile.Read(directory) is { } layout)
             RegisterGroups = layout;
         else
-            Add($"The file {Path.Combine(directory, RegisterGroupsFile.Name)} is damaged", WayOut, loses);
+            findings.Add($"The file {Path.Combine(directory, RegisterGroupsFile.Name)} is damaged", WayOut, loses);
         RegisterGroups = RegisterGroups with { Groups = Math.Max(RegisterGroups.Groups, logs) };
         if (ProtocolsFile.Read(directory) is null)
-            Add($"The file {Path.Combine(directory, ProtocolsFile.Name)} is damaged", WayOut);
+            findings.Add($"The file {Path.Combine(directory, ProtocolsFile.Name)} is damaged", WayOut);
         if (AssumedSettingsFile.IsDamaged(directory))
         {
-            Add(
+            findings.Add(
                 $"The file {Path.Combine(directory, AssumedSettingsFile.Name)} is damaged",
                 AssumedSettingsFile.WayOut,
                 "some writes from before log rules 10, unless the new node starts with the settings of that time");
@@ -368,7 +243,7 @@ internal sealed class OfflineNode : IDisposable
                 .Select(group => new OfflineLog(Identity, group, ProtocolOf(group), [.. snapshots[group]], journal)),
         ];
         foreach (var log in Logs)
-            Check(log);
+            findings.Check(log);
 
         IEnumerable<OfflineSnapshot> Snapshots(string suffix) =>
             SnapshotFiles.Find(Path.Combine(directory, DataDirectory.Snapshots), suffix)
@@ -383,51 +258,6 @@ internal sealed class OfflineNode : IDisposable
         }
     }
 
-    private void Check(OfflineLog log)
-    {
-        if (log.UnsupportedRules is { } rules)
-        {
-            throw new PaxosConfigurationException(string.Create(
-                CultureInfo.InvariantCulture,
-                $"The log of group {log.Group} uses rules {rules}, and this version of paxos supports rules up to {LogRules.Newest}. Use the version that the node ran."));
-        }
-        if (log.Damage is { } damage)
-        {
-            Add(
-                $"The journal of group {log.Group} is damaged {damage}",
-                StorageFault.WayBack("the journal"),
-                string.Create(CultureInfo.InvariantCulture, $"the entries of group {log.Group} after slot {log.Through}"));
-        }
-        if (log.LostThrough > 0)
-        {
-            Add(
-                string.Create(CultureInfo.InvariantCulture, $"No intact snapshot of group {log.Group} has the slots {log.Through + 1} to {log.LostThrough}, which the log does not have any more"),
-                StorageFault.WayBack("the newest snapshot"),
-                string.Create(CultureInfo.InvariantCulture, $"everything in group {log.Group} after slot {log.Through}"));
-        }
-        foreach (var snapshot in log.Snapshots.Where(snapshot => snapshot.Mistake is not null))
-        {
-            Add(
-                $"The snapshot {snapshot.Path} is damaged: {snapshot.Mistake}",
-                log.LostThrough > 0 ? StorageFault.WayBack("that file") : "Nothing has to be done, because the node can do without it, and replaces it.");
-        }
-    }
-
-    // The records of these roles are not needed for a new cluster.
-    private void ReadOthers(OfflineJournal journal, Dictionary<string, PersistenceId> ids, string file)
-    {
-        foreach (var (key, id) in ids)
-        {
-            if (id.Member == Identity.Member
-                && (id.Role == RoleNames.Proposer || id.Role == RoleNames.OfLog(Role.Proposer))
-                && journal.Read(key, _ => { }) is { } damage)
-            {
-                Add($"The journal {file} is damaged: {key}, {damage}", StorageFault.WayBack("the journal"));
-            }
-        }
-    }
-
     private string Id(string group, string role) => PersistenceId.Of(Identity.Cluster, group, Identity.Member, role);
 
-    private void Add(string what, string wayOut, string? loses = null) => problems.Add(new Problem($"{what.TrimEnd('.')}.", wayOut, loses));
 }
