@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
+using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -29,7 +30,7 @@ internal sealed class ClientLimits : ILoggerFactory
     private readonly HttpLimits settings;
     private readonly PortCounts counts;
     private readonly ConnectionLimit connections;
-    private readonly RequestRate? rate;
+    private readonly PartitionedRateLimiter<IPAddress>? rate;
     private readonly PortCounts.Refusals overRate;
     private readonly LogThrottle failures;
 
@@ -45,7 +46,10 @@ internal sealed class ClientLimits : ILoggerFactory
         failures = new LogThrottle(LogThrottle.TenMinutes, warn);
         Bodies = new BodyLimits(settings, counts, failures);
         if (settings.MaxRequestsPerSecond > 0)
-            rate = new RequestRate(settings.MaxRequestsPerSecond, TimeProvider.System);
+        {
+            rate = PartitionedRateLimiter.Create<IPAddress, IPAddress>(client => RateLimitPartition.GetFixedWindowLimiter(
+                client, _ => new() { PermitLimit = settings.MaxRequestsPerSecond, Window = TimeSpan.FromSeconds(1) }));
+        }
     }
 
     public BodyLimits Bodies { get; }
@@ -87,7 +91,8 @@ internal sealed class ClientLimits : ILoggerFactory
     /// <summary>Returns null, or the refusal if the client has asked too often.</summary>
     public Problem? Refuse(HttpContext context)
     {
-        if (rate?.TryAdd(ConnectionLimit.ClientOf(context.Connection.RemoteIpAddress ?? IPAddress.None)) != false)
+        using var lease = rate?.AttemptAcquire(ConnectionLimit.ClientOf(context.Connection.RemoteIpAddress ?? IPAddress.None));
+        if (lease?.IsAcquired != false)
             return null;
         overRate.Add();
         failures.Warn($"HTTP: {context.Connection.RemoteIpAddress} sends more than {settings.MaxRequestsPerSecond} requests a second. Further ones are refused ({HttpLimits.Path}.max-requests-per-second).");
@@ -99,10 +104,7 @@ internal sealed class ClientLimits : ILoggerFactory
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("Only this class reads Kestrel's log.");
 
-    // Required by ILoggerFactory.
-    public void Dispose()
-    {
-    }
+    public void Dispose() => rate?.Dispose();
 
     private static IPAddress AddressOf(EndPoint? endpoint) => (endpoint as IPEndPoint)?.Address ?? IPAddress.None;
 
