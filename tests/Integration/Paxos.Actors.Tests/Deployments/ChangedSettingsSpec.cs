@@ -61,15 +61,22 @@ public sealed class ChangedSettingsSpec
     public Task After_an_upgrade_and_a_change_a_new_member_replays_the_old_entries_with_the_old_settings(string protocol) =>
         VirtualTime.RunAsync(async () =>
     {
-        var app = new Release { OnWrite = () => throw new NotSupportedException("This Freeze has never been tried.") };
+        var writes = 0;
+        var app = new Release { OnWrite = () => writes++ };
         await using var cluster = await StartWithOldRulesAsync(protocol, app, comparesReplicas: false);
         await cluster.UpgradeAllAsync(app.Setup);
         await cluster.ReadyAsync();
-        await cluster.RollAsync(app, ShortSessions);
+        // The nodes crash, because an orderly stop would write a snapshot.
+        foreach (var node in cluster.Names)
+        {
+            await cluster.CrashAsync(node);
+            await cluster.RollAsync(app, ShortSessions, node);
+        }
 
         cluster.Join("d", ShortSessions);
         await Eventually.SucceedsAsync(async () => await cluster["a"].Members.AddAsync("d"));
-        await cluster.RestartAsync("d", more: Simulated.Joins + ShortSessions);
+        await cluster.CrashAsync("d");
+        await cluster.DeployAsync("d", app.Setup, Simulated.Joins + ShortSessions);
 
         foreach (var node in cluster.Names)
             Assert.Equal("tea, cup", await cluster.ItemsAsync(node));
@@ -77,7 +84,8 @@ public sealed class ChangedSettingsSpec
         await cluster.ReadyAsync();
         await cluster.AllAppliedAsync();
         Assert.Empty(cluster["d"].Status.Notices);
-        Assert.All(cluster.Names, node => Assert.Empty(cluster.Lines(node, "could not be written")));
+        // The app's Freeze may never have been tried.
+        Assert.Equal(0, writes);
     });
 
     [Theory]
