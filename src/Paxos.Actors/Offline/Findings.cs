@@ -25,7 +25,8 @@ internal sealed class Findings
         {
             throw new PaxosConfigurationException(string.Create(
                 CultureInfo.InvariantCulture,
-                $"The log of group {log.Group} uses rules {rules}, and this version of paxos supports rules up to {LogRules.Newest}. Use the version that the node ran."));
+                $"The log of group {log.Group} uses rules {rules}, and this version of paxos supports rules up to {LogRules.Newest}. "
+                + $"Use the version that the node ran."));
         }
         if (log.Damage is { } damage)
         {
@@ -37,7 +38,10 @@ internal sealed class Findings
         if (log.LostThrough > 0)
         {
             Add(
-                string.Create(CultureInfo.InvariantCulture, $"No intact snapshot of group {log.Group} has the slots {log.Through + 1} to {log.LostThrough}, which the log does not have any more"),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"No intact snapshot of group {log.Group} has the slots {log.Through + 1} to {log.LostThrough}, which the log does "
+                    + $"not have any more"),
                 StorageFault.WayBack("the newest snapshot"),
                 string.Create(CultureInfo.InvariantCulture, $"everything in group {log.Group} after slot {log.Through}"));
         }
@@ -45,7 +49,9 @@ internal sealed class Findings
         {
             Add(
                 $"The snapshot {snapshot.Path} is damaged: {snapshot.Mistake}",
-                log.LostThrough > 0 ? StorageFault.WayBack("that file") : "Nothing has to be done, because the node can do without it, and replaces it.");
+                log.LostThrough > 0
+                    ? StorageFault.WayBack("that file")
+                    : "Nothing has to be done, because the node can do without it, and replaces it.");
         }
     }
 
