@@ -3,7 +3,6 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Membership;
-using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Offline;
 

@@ -1,6 +1,5 @@
 using Akka.Event;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Json;
 using Paxos.Actors.Platforms;
 using Paxos.Remoting;
 

@@ -1,6 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Scenarios.Invariants;
+using Paxos.Scenarios.Virtual;
 
 namespace Paxos.Scenarios.Playback;
 

@@ -3,7 +3,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Membership;
 using Paxos.Scenarios.Invariants;
-using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Virtual;
 
 namespace Paxos.Verification.Simulation;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Scenarios.Invariants;
-using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Virtual;
 
 namespace Paxos.Verification.Simulation;
 

@@ -1,5 +1,6 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Scenarios.Virtual;
 
 namespace Paxos.Scenarios.Playback;
 

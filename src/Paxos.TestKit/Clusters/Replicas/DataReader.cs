@@ -6,7 +6,6 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Json;
-using Paxos.Actors.Registers;
 
 namespace Paxos.TestKit.Clusters;
 

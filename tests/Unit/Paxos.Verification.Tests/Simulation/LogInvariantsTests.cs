@@ -5,7 +5,7 @@ using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.Protocol.Registers;
 using Paxos.Scenarios.Invariants;
-using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Virtual;
 using Paxos.TestKit.Histories;
 using Paxos.Verification.Simulation;
 

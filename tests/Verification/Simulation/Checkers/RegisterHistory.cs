@@ -2,7 +2,7 @@ using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
 using Paxos.Scenarios.Invariants;
-using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Virtual;
 using Paxos.TestKit.Histories;
 
 namespace Paxos.Verification.Simulation;

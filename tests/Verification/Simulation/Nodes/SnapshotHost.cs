@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Scenarios.Playback;
+using Paxos.Scenarios.Virtual;
 
 namespace Paxos.Verification.Simulation;
 

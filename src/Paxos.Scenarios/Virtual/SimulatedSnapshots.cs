@@ -1,7 +1,7 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Scenarios.Playback;
+namespace Paxos.Scenarios.Virtual;
 
 /// <summary>Keeps the newest two snapshots of a log, so that none disappears while another node fetches it.</summary>
 internal sealed class SimulatedSnapshots

@@ -1,4 +1,4 @@
-namespace Paxos.Scenarios.Playback;
+namespace Paxos.Scenarios.Virtual;
 
 /// <summary>Runs actions in virtual time. Actions with the same time run in the order of scheduling.</summary>
 internal sealed class Schedule
