@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Paxos.Node.Cli;
+namespace Paxos.Verification.Cli;
 
 internal static class RareEventTable
 {
