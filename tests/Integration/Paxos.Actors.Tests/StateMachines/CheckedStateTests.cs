@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Json;
-using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 

@@ -10,7 +10,6 @@ using Akka.Event;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Paxos.Actors.Json;
-using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 
