@@ -45,7 +45,7 @@ public sealed class BannedSymbolsTests
     {
         var projects = Directory.GetDirectories(Path.Combine(Repository.Root, "src"), "Paxos.*")
             .SelectMany(folder => Directory.GetFiles(folder, "*.csproj"))
-            .Where(file => Path.GetFileName(file).Split('.') is not ([_, "TestKit" or "Verification" or "Scenarios", ..] or [.., "Generator", _]))
+            .Where(file => Path.GetFileName(file).Split('.') is not ([_, "TestKit" or "Scenarios", ..] or [.., "Generator", _]))
             .ToList();
 
         Assert.NotEmpty(projects);

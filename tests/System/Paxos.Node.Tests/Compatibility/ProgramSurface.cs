@@ -18,9 +18,9 @@ internal static partial class ProgramSurface
 
         var arguments = Argument().Matches(Section(help, "Usage:").First());
         for (var count = arguments.Count(argument => !argument.Value.StartsWith('[')); count <= arguments.Count; count++)
-            lines.Add($"arguments {name}: {count}");
+            lines.Add($"arguments {name} = {count}");
         if (arguments.Any(argument => argument.Value.EndsWith("...", StringComparison.Ordinal)))
-            lines.Add($"arguments {name}: more");
+            lines.Add($"arguments {name} = more");
 
         foreach (var option in Section(help, "Options:"))
         {
