@@ -33,8 +33,8 @@ internal static class MachineProblems
         [.. (commands as JsonCodec<TCommand>)?.UnreadableMembers ?? [], .. (results as JsonCodec<TResult>)?.UnreadableMembers ?? []];
 
     /// <summary>Returns why JSON would change a result or a notification.</summary>
-    public static IEnumerable<string> OfResults<T>(ICodec<T> results) => results is JsonCodec<T> json
-        ? json.TypeProblems.Select(loss => $"{loss} {ResultsMustAgree}").Concat(json.TypeChanges.Except(json.TypeProblems))
+    public static IEnumerable<string> OfResults<T>(ICodec<T> results) => results is JsonCodec<T> { TypeProblems: var losses } json
+        ? losses.Select(loss => $"{loss} {ResultsMustAgree}").Concat(json.TypeChanges.Except(losses))
         : [];
 
     /// <summary>Returns the message that refuses a machine, or null if there is no problem.</summary>
