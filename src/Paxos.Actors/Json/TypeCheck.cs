@@ -34,7 +34,7 @@ internal static class TypeCheck
                 if (!seen.Add((model.Type, isNew)))
                     return [];
                 List<string> own = [.. check(model, path, isNew)];
-                // The app cannot mend the parts of a library's type.
+                // The app cannot change a library's type, so only its first problem is reported.
                 return own is [var first, ..] && (StateMember.IsOfLibrary(type) || Remedy.OfLibraryType(type, path) is not null) ? [first] :
                 [
                     .. own,

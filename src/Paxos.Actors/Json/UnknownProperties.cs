@@ -41,7 +41,7 @@ internal static class UnknownProperties
 
     private static string? UnknownName(Utf8JsonReader reader, TypeModel declared, TypeModel chosen, bool ignoresCase)
     {
-        // A case with subtypes of its own has a discriminator or a classifier for them.
+        // A case that has subtypes is not checked here, because its own discriminator or classifier selects the subtype.
         if (chosen is not { Kind: TypeKind.Object, HasExtensionData: false } || (chosen != declared && chosen.Subtypes is not [])
             || chosen.Info.UnmappedMemberHandling == JsonUnmappedMemberHandling.Skip || reader.TokenType != JsonTokenType.StartObject)
         {

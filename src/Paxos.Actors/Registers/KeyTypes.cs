@@ -67,7 +67,7 @@ internal sealed class KeyTypes
         /// <summary>Encodes a value that this type <see cref="Includes"/>.</summary>
         public abstract EncodedValue EncodeUpdate<TValue>(RegisterItem? old, TValue value);
 
-        /// <summary>Encodes the value of an unrelated type. Returns null unless this type has an equal JSON for it.</summary>
+        /// <summary>Encodes a value of an unrelated type as this type. Returns null if that would change its JSON.</summary>
         public abstract EncodedValue? Convert(EncodedValue plain);
 
         public abstract IEnumerable<DroppedObject> UnknownIn(RegisterItem stored);

@@ -8,7 +8,7 @@ namespace Paxos.Actors.StateMachines;
 /// </summary>
 internal sealed record JsonShape
 {
-    /// <summary>True if at most <see cref="Scalar"/> or <see cref="Cases"/> describe the content.</summary>
+    /// <summary>True if nothing is recorded about the content, except perhaps <see cref="Scalar"/> or <see cref="Cases"/>.</summary>
     public bool IsOpaque { get; set; }
 
     /// <summary>The name of the type of a number, a text or a boolean. A record from log rules 13 lacks it.</summary>
@@ -53,7 +53,7 @@ internal sealed record JsonShape
 
     public bool IsFlags { get; set; }
 
-    /// <summary>Null unless this is a shape of the running release, and a classifier selects its <see cref="Cases"/>.</summary>
+    /// <summary>Tests the classifier that selects one of the <see cref="Cases"/>. Null: there is none, or this is a stored shape.</summary>
     internal CaseCheck? Classifier { get; set; }
 
     /// <summary>True if nothing is known of the content, for example because the app has a converter for it.</summary>

@@ -148,7 +148,7 @@ public sealed class CommittedValuesSpec
             return items;
         }
 
-        // The keys of a dictionary begin with k. A union's case with an unknown property is unreadable, so it gets none.
+        // Skips dictionaries, whose keys begin with k, and the cases of a union, which an unknown property makes unreadable.
         private void AddUnknown(JsonNode? node)
         {
             foreach (var inner in (node as JsonObject)?.Select(part => part.Value) ?? node as JsonArray ?? [])
